@@ -28,7 +28,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
   {
-    name: 'mirror/opens-a-stream-before-its-demotion',
+    name: 'mirror/opens-a-stream-before-it-steps-down',
     file: 'packages/broker/src/queues/mirror-registry.ts',
     original: 'if (local !== undefined && local.epoch < epoch) return false',
     faulty: '',
@@ -338,7 +338,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
   },
   {
-    name: 'mirror/slices-demotion-drops-unloaded-messages',
+    name: 'mirror/slices-step-down-drops-unloaded-messages',
     file: 'packages/queue/src/lifecycle/stored-messages.ts',
     original: '...unloaded, ...others',
     faulty: '...others',

@@ -1,11 +1,11 @@
-/** The order between a new leader's stream and the demotion of the former leader. */
+/** The order between a new leader's stream and the former leader's step down. */
 import type { NodeId, PolicyName } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { QueueCluster, VHOST } from '../../test-support/queue-cluster.ts'
 
 const [A, B] = ['a', 'b'] as [NodeId, NodeId]
 
-test('a stream that opens before the former leader is demoted leaves no extra message in its replica', async () => {
+test('a stream that opens before the former leader steps down leaves no extra message in its replica', async () => {
   const cluster = await QueueCluster.open(A, B)
   const uid = await cluster.declare('q', A)
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const

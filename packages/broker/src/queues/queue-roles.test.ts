@@ -36,7 +36,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     handle: { uid },
     record: records.find((record) => record.uid === uid),
     update: call('update'),
-    demote: call('demote'),
+    stepDown: call('stepDown'),
     /** Only the forwarding of unsafe messages reads the mirrors. */
     get mirrors() {
       calls.push(`forward ${uid}`)
@@ -108,7 +108,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       find() {},
       handle() {},
       begin() {},
-      demote() {},
+      stepDown() {},
       follow() {},
       deleted() {},
       canFollow: () => false,
@@ -171,7 +171,7 @@ test('a queue is opened once', () => {
 })
 
 describe('a changed queue', () => {
-  const LOST = ['forward 1', 'demote 1', 'notify peers 1', ...UPDATED]
+  const LOST = ['forward 1', 'stepDown 1', 'notify peers 1', ...UPDATED]
 
   test.each([
     ['that is idle stays idle', {}, {}, ['renew 1']],

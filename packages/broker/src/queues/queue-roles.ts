@@ -1,6 +1,6 @@
 /**
  * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes,
- * demotes and closes queues, event by event, or by comparing all of them after a metadata restore (`QueueSweeps`).
+ * steps down from and closes queues, event by event, or by comparing all of them after a metadata restore (`QueueSweeps`).
  *
  * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that
@@ -305,11 +305,11 @@ export class QueueRoles {
   }
 
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */
-  #demoteIfDormant(record: QueueRecord): void {
+  #stepDownIfDormant(record: QueueRecord): void {
     const { nodeId, mirrors, dormant, publisher } = this.#parts
     if (record.leader === nodeId || !keepsReplica(record, nodeId)) return
     const before = dormant.find(record.uid)?.record
-    const replica = dormant.demote(record)
+    const replica = dormant.stepDown(record)
     if (before === undefined || replica === undefined) return
 
     publisher.queueMoved(before, record) // A queue can fall asleep while its publishes wait for the log.
@@ -335,13 +335,13 @@ export class QueueRoles {
   #updateQueue(record: QueueRecord, isRestored: boolean): void {
     const { nodeId, leadership, messageLog, mirrors, publisher, resendBuffers, dormant, remote, unclaimed, changed } =
       this.#parts
-    this.#demoteIfDormant(record)
+    this.#stepDownIfDormant(record)
     dormant.follow(record, isRestored)
     if (dormant.find(record.uid) !== undefined) return
 
     const isLedHere = record.leader === nodeId
     if (QUEUE_TYPES[record.settings.type].isAlwaysDurable) this.#backlogs.converting(record.uid)
-    if (isRestored && isLedHere) this.#demoteIfInterrupted(record)
+    if (isRestored && isLedHere) this.#stepDownIfInterrupted(record)
     const local = this.#parts.local.find(record.uid)
     if (isRestored) mirrors.replica(record.uid)?.markPossiblyOutOfSync()
     if (local !== undefined && isLedHere) {
@@ -354,7 +354,7 @@ export class QueueRoles {
       this.#parts.local.release(local)
       if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
       publisher.queueMoved(local.record, record)
-      if (keepsReplica(record, nodeId)) this.#demote(local, record)
+      if (keepsReplica(record, nodeId)) this.#stepDown(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {
       if (record.mirrors.includes(nodeId) || isStandbyOf(record, nodeId)) mirrors.replicas.follow(record)
@@ -373,13 +373,13 @@ export class QueueRoles {
    * replica, as that epoch's event would have made it, so that its promotion marks the messages as redelivered and
    * collects the claims (CLAIM-1).
    */
-  #demoteIfInterrupted(record: QueueRecord): void {
+  #stepDownIfInterrupted(record: QueueRecord): void {
     const { leadership, local, changed } = this.#parts
     const queue = local.find(record.uid)
     if (queue === undefined || hasLedSince(queue.epoch, record)) return
 
     local.release(queue)
-    this.#demote(queue, record)
+    this.#stepDown(queue, record)
     if (leadership.covers(record)) local.renew(record) // The release has ended the `x-expires` lease.
     changed()
   }
@@ -399,8 +399,8 @@ export class QueueRoles {
     changed()
   }
 
-  #demote(local: LocalQueue, record: QueueRecord): void {
-    local.demote(this.#parts.mirrors.hold(record))
+  #stepDown(local: LocalQueue, record: QueueRecord): void {
+    local.stepDown(this.#parts.mirrors.hold(record))
     this.#parts.links.queueClosed(local.uid)
   }
 

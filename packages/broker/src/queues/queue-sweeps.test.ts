@@ -52,7 +52,7 @@ function countsByTurn(cluster) {
   })
 }
 
-test('SWEEP-1: after a snapshot, a turn demotes one slice of the queues', async () => {
+test('SWEEP-1: after a snapshot, one slice of the queues steps down in a turn', async () => {
   const { cluster, uids, directory } = await afterSnapshot()
   expect(countsByTurn(cluster)).toEqual([7, 5, 3, 1])
 

@@ -76,6 +76,6 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
     'full-buffers-block-every-vhost': [' && part.bytes > this.#reserveBytes', '', 'RESEND-7'],
   }),
   ...faultsIn(AREA, `${QUEUES}/local/local-handle.ts`, SCRIPTED, {
-    'a-former-leader-discards-publishes': ["this.isDemoted ? 'refused' : ", '', 'VISIT-6'],
+    'a-former-leader-discards-publishes': ["this.hasSteppedDown ? 'refused' : ", '', 'VISIT-6'],
   }),
 ]

@@ -52,11 +52,11 @@ export interface HandleDependencies {
 export class LocalHandle implements QueueOperations {
   readonly kind = 'local'
   record: QueueRecord
-  /** At most one of `queue` and `dormant` is defined. Neither is if the queue was deleted or demoted while dormant. */
+  /** At most one of `queue` and `dormant` is defined. Neither is if the queue was deleted, or has stepped down, while dormant. */
   queue: LocalQueue | undefined = undefined
   dormant: DormantQueue | undefined = undefined
   /** Another node has become the leader while the queue was dormant. */
-  isDemoted = false
+  hasSteppedDown = false
   readonly #dependencies: HandleDependencies
   #commits: CommitQueue | undefined = undefined
   #mover: MessageMover | undefined = undefined
@@ -118,7 +118,7 @@ export class LocalHandle implements QueueOperations {
     const { counts, time } = this.#dependencies
     if (this.dormant !== undefined) counts.activity.published(this.uid, time.wholeMs)
     const isSealed = this.dormant === undefined && isExpiryLossless(this.record) // EXPIRY-3
-    const answer = isSealed || this.isDemoted ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
+    const answer = isSealed || this.hasSteppedDown ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
     if (answer === undefined || answer === 'discarded') return
 
     if (answer === 'taken') {
@@ -135,8 +135,8 @@ export class LocalHandle implements QueueOperations {
     }
     this.dormant?.countRefusal(message)
     if (answer === 'mustWake') return // `#wakeForPublish` has added the refusal.
-    const refusal = this.isDemoted ? undefined : this.dormant?.refusalOf(message, isConfirmed)
-    targets.addRefusal(refusal ?? { cause: this.isDemoted ? 'leaderChanged' : 'queueDeleted', queue: this.record })
+    const refusal = this.hasSteppedDown ? undefined : this.dormant?.refusalOf(message, isConfirmed)
+    targets.addRefusal(refusal ?? { cause: this.hasSteppedDown ? 'leaderChanged' : 'queueDeleted', queue: this.record })
   }
 
   /** OPENING-2 to OPENING-5. Undefined if the publish is refused. */

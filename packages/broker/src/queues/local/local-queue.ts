@@ -350,7 +350,7 @@ export class LocalQueue {
   }
 
   /** Another node leads the queue now. Its messages pass to `replica`, and its consumers are cancelled. */
-  demote(replica: Replica): void {
+  stepDown(replica: Replica): void {
     replica.inherit(this.notes, this.lastIndex, this.#host.takeAll(), this.epoch)
     this.close('leaderDown', true)
   }
@@ -512,7 +512,7 @@ export class LocalQueue {
   }
 
   /** The queue has been deleted, or has a new leader: cancels the consumers and releases the messages. Idempotent. */
-  close(reason: CancelReason, isDemoted = false): void {
+  close(reason: CancelReason, hasSteppedDown = false): void {
     if (this.isClosed) return
     if (reason === 'queueDeleted') this.deliverNow()
     this.#closedWith = reason === 'leaderDown' ? LEADER_DOWN : NOT_FOUND
@@ -525,10 +525,10 @@ export class LocalQueue {
     this.consumerRegistry.close()
     this.#annotations.close()
     const isDeleted = reason === 'queueDeleted'
-    if (!isDemoted) this.notes.close(isDeleted)
+    if (!hasSteppedDown) this.notes.close(isDeleted)
     this.mirrors?.close(isDeleted)
     this.handle.abandonMoves()
-    this.pump.close(isDeleted ? 'deleted' : isDemoted ? 'demoted' : 'moved')
+    this.pump.close(isDeleted ? 'deleted' : hasSteppedDown ? 'steppedDown' : 'moved')
   }
 
   /** The queue has fallen asleep, and a `DormantQueue` has its messages. Late calls to this object have no effect. */

@@ -261,14 +261,14 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   wake(handle: LocalHandle): LocalQueue {
     if (handle.dormant !== undefined) return this.#options.dormancy().wake(handle, handle.dormant)
-    if (handle.isDemoted) return this.#demoted(handle.record)
+    if (handle.hasSteppedDown) return this.#steppedDown(handle.record)
     const deleted = new LocalQueue(handle, this, {})
     deleted.close('queueDeleted')
     return deleted
   }
 
   /** A closed queue that answers `leaderDown`. It must touch neither the log nor the mirrors, which the replica uses. */
-  #demoted(record: QueueRecord): LocalQueue {
+  #steppedDown(record: QueueRecord): LocalQueue {
     const queue = new LocalQueue(this.gone({ ...record, durable: false }), this, {})
     queue.close('leaderDown', true)
     return queue

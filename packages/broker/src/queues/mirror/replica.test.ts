@@ -239,7 +239,7 @@ describe('acknowledgements (REPLICA-1)', () => {
     expect(synced()).toEqual(['ack 5'])
   })
 
-  test('the messages of a demoted queue count only once the log has synced them', () => {
+  test('the messages of a former leader count only once the log has synced them', () => {
     const { replica, log, turn, open, answered, synced } = scripted()
     log.appendedSequence = 5
     turn.logDirty()
@@ -447,7 +447,7 @@ describe('deduplication ids (REPLICA-5)', () => {
   })
 })
 
-describe('recovery and demotion', () => {
+describe('recovery and stepping down', () => {
   test('a recovered replica has its notes, but no watermark and no ids of transient messages', () => {
     const { replica, recovered } = scripted()
     replica.recover(recovered([1], 1, [id(1), ['id 2', '~2 - order-2'], ['delivered', '2 5']]))
@@ -558,7 +558,7 @@ describe('recovery and demotion', () => {
     expect([...log.records.keys()]).toEqual([1, 2, 4, 101])
   })
 
-  test('a demoted queue adds its messages and notes, without its watermark and the producers of a past session', () => {
+  test('a former leader adds its messages and notes, without its watermark and the producers of a past session', () => {
     const { replica, host, open, recovered } = loading()
     open([1, 2, 3, 4], [producer(1)])
     const notes = new QueueNotes(7, true, host, new ProducerTable(2))

@@ -36,7 +36,7 @@ import { ProducerIntake } from '../peers/server/producer-intake.ts'
 import { PRODUCE_LATE, PRODUCE_REDELIVERED } from '../wire/resend-codec.ts'
 import type { ResendBuffers } from './resend-buffers.ts'
 
-/** Call before the queue is closed or demoted. `record` names the next leader. O(messages that are not safe). */
+/** Call before the queue is closed or steps down. `record` names the next leader. O(messages that are not safe). */
 export function handOn(
   queue: LocalQueue,
   record: QueueRecord,

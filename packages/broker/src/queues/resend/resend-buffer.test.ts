@@ -99,7 +99,7 @@ function open(declared: object = {}) {
     update({ leader: 'a', epoch })
     return local
   }
-  function demote(): void {
+  function stepDown(): void {
     local = undefined
     update({ leader: 'b', epoch: record.epoch + 1 })
   }
@@ -113,7 +113,18 @@ function open(declared: object = {}) {
   const records = (node = 'b') => peers[node].lane.sent().map(fieldsOf)
   const sent = (node = 'b') => records(node).map(({ content }) => content)
   const note = (event: string) => () => void events.push(event)
-  const actions = { publish, update, setLane, lead, demote, isEmpty, records, sent, note, take: () => events.splice(0) }
+  const actions = {
+    publish,
+    update,
+    setLane,
+    lead,
+    stepDown,
+    isEmpty,
+    records,
+    sent,
+    note,
+    take: () => events.splice(0),
+  }
   return { buffer, all, tracker, time, peer: peers.b, lane: peers.b.lane, publisher, metadata, log, turn, ...actions }
 }
 
@@ -319,7 +330,7 @@ describe('when this node becomes the leader (RESEND-4)', () => {
   })
 
   test.each([
-    ['another node leads', ({ demote }) => demote(), []],
+    ['another node leads', ({ stepDown }) => stepDown(), []],
     ['the application stops', ({ buffer }) => buffer.close(), ['nack 1']],
   ])('its answers no longer count once %s', (_, change, answers) => {
     const opened = open()
@@ -436,10 +447,10 @@ describe('forwarded messages', () => {
   })
 
   test('do not return to the queue that forwards them', () => {
-    const { buffer, tracker, lead, demote, sent, take } = open()
+    const { buffer, tracker, lead, stepDown, sent, take } = open()
     lead()
     buffer.handOn(messageOf('m1'), 0, 51, 4, tracker, 1)
-    demote()
+    stepDown()
     expect([take(), sent()]).toEqual([[], ['m1']])
   })
 

@@ -120,14 +120,14 @@ test.each([
   ['wakes to apply new settings', recoveredWith(), { settings: { messagesMax: 1 } }, false, false],
   ['wakes to pass its messages to a backup', recoveredWith(), {}, true, false],
   ['wakes to become a mirror without the feature flag', undefined, { mirrors: [A] }, false, false],
-])('VISIT-6: a demoted queue %s', (_, recovered, changes, hasBackup, isDormant) => {
+])('VISIT-6: a former leader %s', (_, recovered, changes, hasBackup, isDormant) => {
   const { queues, departureListeners } = open({ flags: [] })
   const handle = queues.begin(recordWith(), recovered)
   if (hasBackup) departureListeners.push(() => {})
 
-  queues.demote(recordWith({ ...changes, leader: B }))
+  queues.stepDown(recordWith({ ...changes, leader: B }))
 
-  expect(handle.isDemoted).toBe(isDormant)
+  expect(handle.hasSteppedDown).toBe(isDormant)
 })
 
 describe('DORMANT-7', () => {
@@ -144,7 +144,7 @@ describe('DORMANT-7', () => {
     expect([...counts.dormantBacklogs.queues]).toEqual([1, 2])
 
     for (const uid of [1, 3]) queues.deleted(uid)
-    queues.demote(record)
+    queues.stepDown(record)
     expect(queues.idBytesByVhost.size).toBe(0)
     expect(counts.dormantBacklogs.queues.size).toBe(0)
     expect(deadlines.size).toBe(0)

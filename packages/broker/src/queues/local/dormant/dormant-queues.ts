@@ -31,9 +31,9 @@ import type { LocalQueue } from '../local-queue.ts'
 import type { LocalQueues } from '../local-queues.ts'
 import {
   canSleep,
-  dormantAfterDemotion,
   dormantAfterPromotion,
   dormantAfterRestart,
+  dormantAfterStepDown,
   fallAsleep,
   mayOweTokens,
 } from './dormant-state.ts'
@@ -175,7 +175,7 @@ export class DormantQueues {
    * VISIT-6. Another node leads the queue now, and this node keeps a replica. Returns that replica, or undefined if the
    * queue is not dormant or must wake first.
    */
-  demote(record: QueueRecord): DormantReplica | undefined {
+  stepDown(record: QueueRecord): DormantReplica | undefined {
     const handle = this.#handles.get(record.uid)
     const dormant = handle?.dormant
     if (handle === undefined || dormant === undefined) return undefined
@@ -184,11 +184,11 @@ export class DormantQueues {
     if (dormant.size > 0 && this.#local.departureListeners.length > 0) return undefined
 
     this.#remove(handle, dormant)
-    handle.isDemoted = true
+    handle.hasSteppedDown = true
     handle.abandonMoves()
     this.#local.times.forget(record.uid)
     this.#local.counts.trends.forget(record.uid)
-    return dormantAfterDemotion(record, dormant)
+    return dormantAfterStepDown(record, dormant)
   }
 
   /** Opens a dormant queue. */

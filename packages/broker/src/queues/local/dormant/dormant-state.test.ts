@@ -7,7 +7,7 @@ import { DormantReplica } from '../../mirror/dormant-replica.ts'
 import { NOTES } from '../../notes/note-kinds.ts'
 import { idBytesOf } from '../../notes/queue-notes.ts'
 import { DORMANT_MESSAGES_MAX, DormantQueue } from '../dormant-queue.ts'
-import { dormantAfterDemotion, dormantAfterPromotion, dormantAfterRestart, mayOweTokens } from './dormant-state.ts'
+import { dormantAfterPromotion, dormantAfterRestart, dormantAfterStepDown, mayOweTokens } from './dormant-state.ts'
 
 const DEDUPLICATING = { deduplication: {} }
 const WALL_MS = dormantServices().time.wallMs
@@ -127,7 +127,7 @@ describe('VISIT-6', () => {
     expect(queue.notes().get('returns 5')).toBe('1')
   })
 
-  test.each([true, false])('a demoted queue passes on its state without the watermark (durable: %s)', (durable) => {
+  test.each([true, false])('a former leader passes on its state without the watermark (durable: %s)', (durable) => {
     const services = dormantServices()
     const producers = new ProducerTable(1).pack()
     const queue = new DormantQueue(recordWith({ durable }), 0, services)
@@ -135,7 +135,7 @@ describe('VISIT-6', () => {
     queue.note('id 0 ', '1 - a')
     queue.writeWatermark()
 
-    const replica = dormantAfterDemotion(queue.record, queue)
+    const replica = dormantAfterStepDown(queue.record, queue)
 
     expect(replica).toMatchObject({ idBytes: 400, producers })
     expect([...replica.notesIn(services.messageLog)]).toEqual([['id 0 ', '1 - a']])

@@ -140,8 +140,8 @@ export function dormantAfterPromotion(
   return dormant
 }
 
-/** VISIT-6. Passes the messages and notes of a dormant queue to a replica, as `LocalQueue.demote` does. */
-export function dormantAfterDemotion(record: QueueRecord, queue: DormantQueue): DormantReplica {
+/** VISIT-6. Passes the messages and notes of a dormant queue to a replica, as `LocalQueue.stepDown` does. */
+export function dormantAfterStepDown(record: QueueRecord, queue: DormantQueue): DormantReplica {
   const replica = new DormantReplica(record, record.epoch, queue.lastIndex)
   replica.producers = queue.replication?.producers
   replica.idBytes = queue.idBytes

@@ -68,10 +68,10 @@ export type DepartureListener = (
 
 /**
  * Why the queue is closed on this node. `deleted`: pending dead letters are still published, unless the node fails.
- * `demoted`: the messages now belong to a replica on this node. `moved`: they live on other nodes only. `dormant`:
+ * `steppedDown`: the messages now belong to a replica on this node. `moved`: they live on other nodes only. `dormant`:
  * they belong to a `DormantQueue`.
  */
-export type QueueEnd = 'deleted' | 'demoted' | 'moved' | 'dormant'
+export type QueueEnd = 'deleted' | 'steppedDown' | 'moved' | 'dormant'
 
 /** For `front`, see `ConsumerSink.deliver`. */
 type ClientContent = Content & { readonly front?: Buffer }
@@ -229,7 +229,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
     if (isWatched) this.#reportToWatchers(run, ending)
     if (ending !== 'acknowledged') for (let i = 0; i < run.count; i += 1) this.#countEnding(ending)
     if (this.end === undefined) this.#recordSettled(run)
-    if (this.end !== 'demoted') messageLog.releaseRunFrom(this.#queue.uid, run.positions, run.count)
+    if (this.end !== 'steppedDown') messageLog.releaseRunFrom(this.#queue.uid, run.positions, run.count)
     if (this.#hasCountedDeadLetters) this.countDeadLetters()
   }
 

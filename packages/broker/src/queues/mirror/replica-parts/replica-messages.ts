@@ -1,7 +1,7 @@
 /**
  * The messages of a replica, by index. This class owns one reference to each message, and writes nothing to the log.
  *
- * REPLICA-6 The messages from the log or from a demoted queue enter the table in slices. The replica has them from the
+ * REPLICA-6 The messages from the log or from a former leader enter the table in slices. The replica has them from the
  * start all the same.
  * REPLICA-7 The messages that the leader no longer has at the start of a session are settled in the log at once, and
  * released in slices. From the start, these stale messages are neither reported to a leader nor handed over.
