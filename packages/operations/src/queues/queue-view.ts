@@ -161,8 +161,8 @@ export function usableReplicas(queue: QueueRecord, { slow, unusable }: DegradedN
   const { syncSet, mirrors } = queue
   if (slow.length + unusable.length === 0) return syncSet
   const readmits = needsMajority(queue) && !isBelowMinimum(queue)
-  const demoted = readmits ? slow.filter((each) => mirrors.includes(each) && isOfGroup(queue, each)) : []
-  return [...new Set([...syncSet, ...demoted])].filter((member) => !unusable.includes(member))
+  const excluded = readmits ? slow.filter((each) => mirrors.includes(each) && isOfGroup(queue, each)) : []
+  return [...new Set([...syncSet, ...excluded])].filter((member) => !unusable.includes(member))
 }
 
 /** True for a quorum queue or stream that could not confirm without `node`. */

@@ -7,7 +7,7 @@ const SCRIPTED = `${QUEUES}/mirror/slow-peers/slow-peers.test.ts`
 
 export const SLOW_PEER_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slow-peers', `${QUEUES}/mirror/slow-peers/peer-lateness.ts`, SIMULATED, {
-    'demotes-nobody': ['if (score.deservesDemotion)', 'if (false)', 'LATE-1'],
+    'excludes-nobody': ['if (score.deservesExclusion)', 'if (false)', 'LATE-1'],
     'excludes-a-needed-replica': ['- silentCount >= replicasMin(record)', '>= 0', 'LATE-5'],
   }),
   ...faultsIn('slow-peers', `${QUEUES}/mirror/slow-peers/lateness-score.ts`, SIMULATED, {

@@ -20,7 +20,7 @@
  * time after a quorum queue has opened or woken, or one of its mirrors has restarted, it accepts publishes if a majority
  * of its replicas is running and reachable. They wait by MIRROR-5, like those in transit when a majority is lost.
  * That time ends as soon as a majority is in sync, so the queue refuses publishes at once if it loses that majority.
- * It begins again if the queue loses its majority while it has a demoted mirror to readmit (LATE-5).
+ * It begins again if the queue loses its majority while it has an excluded mirror to readmit (LATE-5).
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.

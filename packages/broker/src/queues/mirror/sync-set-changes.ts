@@ -27,7 +27,7 @@ export class SyncSetChanges {
   readonly #propose: MirrorLeaderHost['propose']
   readonly #changed: () => void
   readonly #lateness: Lateness
-  /** LATE-5. The members of the sync set that are not demoted, but had stopped answering at the last tick. */
+  /** LATE-5. The members of the sync set that are not excluded, but had stopped answering at the last tick. */
   #silentCount = 0
   /** LATE-5. The mirrors outside the sync set that cannot replace those members, because their disks still hang. */
   #stillHung = NO_NODES
@@ -73,7 +73,7 @@ export class SyncSetChanges {
     return this.#growing.get(node)?.kind === 'joining'
   }
 
-  /** LATE-1. Whether the replica stays outside the sync set, because its node is demoted. */
+  /** LATE-1. Whether the replica stays outside the sync set, because its node is late or demoted. */
   isExcluded(node: NodeId): boolean {
     return this.#lateness.excludes(this.#queue.record, node, this.#stillHung.includes(node) ? 0 : this.#silentCount)
   }

@@ -10,7 +10,7 @@ const FAR_BEHIND_FACTOR = 10
 /** LATE-3. The most that one sample adds. */
 const SAMPLE_MS_MAX = 400
 /** LATE-3. Two long delays, or about a second of short ones. */
-const DEMOTION_MS = 750
+const EXCLUSION_MS = 750
 /** A sample that is on time subtracts this part of the time since the previous one, up to a limit. */
 const RECOVERY_PART = 0.1
 const RECOVERY_MS_MAX = 100
@@ -21,12 +21,12 @@ const PROBATION_MS_MIN = 30_000
 const PROBATION_MS_MAX = 960_000
 /** LATE-7. Longer than a sample, and than the pause in which a full lane empties. */
 const STILL_LATE_MS = 20_000
-/** A demotion this long after the last readmission is no relapse. */
+/** An exclusion this long after the last readmission is no relapse. */
 const RELAPSE_MS = 3_600_000
 
 export class LatenessScore {
-  isDemoted = false
-  demotions = 0
+  isExcluded = false
+  exclusions = 0
   /** The recent mean of the time by which the peer has acknowledged after the majority. */
   meanLatenessMs = 0
   /** Whether the last complete sample was later than load can explain. */
@@ -44,20 +44,20 @@ export class LatenessScore {
   #readmittedAtMs = Number.NEGATIVE_INFINITY
 
   get isSuspected(): boolean {
-    return this.#scoreMs > 0 && !this.isDemoted
+    return this.#scoreMs > 0 && !this.isExcluded
   }
 
   get isOnTime(): boolean {
-    return this.#scoreMs < DEMOTION_MS / 4
+    return this.#scoreMs < EXCLUSION_MS / 4
   }
 
-  get deservesDemotion(): boolean {
-    return this.#scoreMs >= DEMOTION_MS && !this.isDemoted
+  get deservesExclusion(): boolean {
+    return this.#scoreMs >= EXCLUSION_MS && !this.isExcluded
   }
 
   /** LATE-7. A few seconds of timely acknowledgements end this, long before the probation ends. */
   isStillLate(nowMs: number): boolean {
-    return this.isDemoted && this.#scoreMs > SAMPLE_MS_MAX && nowMs - this.#lateAtMs < STILL_LATE_MS
+    return this.isExcluded && this.#scoreMs > SAMPLE_MS_MAX && nowMs - this.#lateAtMs < STILL_LATE_MS
   }
 
   beginSample(): void {
@@ -70,12 +70,12 @@ export class LatenessScore {
   observe(majorityMs: number, latenessMs: number, toleratedMs: number, nowMs: number): void {
     if (latenessMs <= Math.max(toleratedMs, TOLERATED_FACTOR * Math.max(majorityMs, this.#meanMajorityMs))) return
     const addedMs = Math.max(this.#addedMs, Math.min(latenessMs, SAMPLE_MS_MAX))
-    this.#scoreMs = Math.min(DEMOTION_MS, this.#scoreMs + addedMs - this.#addedMs)
+    this.#scoreMs = Math.min(EXCLUSION_MS, this.#scoreMs + addedMs - this.#addedMs)
     this.#addedMs = addedMs
     this.#isSampleLate = true
 
     // One delay does not restart a probation, just as it does not cause one.
-    if (!this.isDemoted || this.#scoreMs > SAMPLE_MS_MAX) this.#lateAtMs = nowMs
+    if (!this.isExcluded || this.#scoreMs > SAMPLE_MS_MAX) this.#lateAtMs = nowMs
   }
 
   /** The peer has acknowledged the sample. */
@@ -88,30 +88,30 @@ export class LatenessScore {
     this.#sampledAtMs = nowMs
   }
 
-  excuse(ms = DEMOTION_MS): void {
+  excuse(ms = EXCLUSION_MS): void {
     this.#scoreMs = Math.max(0, this.#scoreMs - ms)
   }
 
-  demote(nowMs: number): void {
+  exclude(nowMs: number): void {
     const isRelapse = nowMs - this.#readmittedAtMs < RELAPSE_MS
     this.probationMs = isRelapse ? Math.min(PROBATION_MS_MAX, 2 * this.probationMs) : PROBATION_MS_MIN
-    this.isDemoted = true
-    this.demotions += 1
+    this.isExcluded = true
+    this.exclusions += 1
   }
 
   readmit(nowMs: number): void {
-    this.isDemoted = false
+    this.isExcluded = false
     this.#readmittedAtMs = nowMs
     this.excuse()
   }
 
   hasPassedProbation(nowMs: number): boolean {
-    return this.isDemoted && nowMs - this.#lateAtMs >= this.probationMs
+    return this.isExcluded && nowMs - this.#lateAtMs >= this.probationMs
   }
 
   /** Forgets the measurements that are too old to say anything about the peer. */
   age(nowMs: number): void {
-    if (this.isDemoted || nowMs - this.#lateAtMs < PROBATION_MS_MIN) return
+    if (this.isExcluded || nowMs - this.#lateAtMs < PROBATION_MS_MIN) return
     this.excuse()
     if (nowMs - this.#sampledAtMs >= PROBATION_MS_MIN) this.meanLatenessMs = 0
   }

@@ -15,8 +15,8 @@ function setUp(record = QUORUM) {
     isCopying: false,
     reported: [],
     pausedMs: 0,
-    get demoted() {
-      return lateness.facts().flatMap(({ node, isDemoted }) => (isDemoted ? [node] : []))
+    get excluded() {
+      return lateness.facts().flatMap(({ node, isExcluded }) => (isExcluded ? [node] : []))
     },
   }
   const log = { ...SILENT_LOG, warn: vi.fn() }
@@ -27,7 +27,7 @@ function setUp(record = QUORUM) {
     member: (node) => members[node],
     isBusy: () => state.isBusy,
     isCopyingTo: () => state.isCopying,
-    mayDemote: () => true,
+    mayExclude: () => true,
     changed: (reported) => Object.assign(state, { reported }),
   })
   const reached = { a: 0, b: 0, c: 0, d: 0, e: 0 }
@@ -61,14 +61,14 @@ function setUp(record = QUORUM) {
 test.each([
   [500, 2],
   [150, 6],
-])('a follower that takes %i ms is demoted after %i messages (LATE-1)', (delayMs, count) => {
+])('a follower that takes %i ms is excluded after %i messages (LATE-1)', (delayMs, count) => {
   const { lateness, state, log, publish } = setUp()
   publish(count - 1, { c: delayMs })
-  expect(state.demoted).toEqual([])
+  expect(state.excluded).toEqual([])
   publish(1, { c: delayMs })
-  expect(state.demoted).toEqual(['c'])
+  expect(state.excluded).toEqual(['c'])
   expect(log.warn.mock.calls).toMatchObject([[expect.any(String), { node: 'rabbit@c' }]])
-  expect(lateness.facts()[1]).toMatchObject({ node: 'c', isDemoted: true, demotions: 1 })
+  expect(lateness.facts()[1]).toMatchObject({ node: 'c', isExcluded: true, exclusions: 1 })
 })
 
 test.each([
@@ -78,7 +78,7 @@ test.each([
   ['a slow follower of a slow leader', { a: 500, c: 1000 }, {}],
   ['the last follower of a busy leader', { c: 300 }, { isBusy: true }],
   ['the delay behind a copy', { c: 150 }, { isCopying: true }],
-])('nobody is demoted for %s (LATE-2)', (_, delays, facts) => {
+])('nobody is excluded for %s (LATE-2)', (_, delays, facts) => {
   const { state, log, publish } = setUp()
   publish(10)
   Object.assign(state, facts)
@@ -86,14 +86,14 @@ test.each([
   expect(log.warn).not.toHaveBeenCalled()
 })
 
-test('a busy leader demotes a follower that is far behind (LATE-2)', () => {
+test('a busy leader excludes a follower that is far behind (LATE-2)', () => {
   const { state, publish } = setUp()
   state.isBusy = true
   publish(2, { c: 1500 })
-  expect(state.demoted).toEqual(['c'])
+  expect(state.excluded).toEqual(['c'])
 })
 
-test('followers that are late in turn are not demoted (LATE-2)', () => {
+test('followers that are late in turn are not excluded (LATE-2)', () => {
   const { log, publish } = setUp()
   for (let i = 0; i < 50; i += 1) publish(1, i % 2 === 0 ? { b: 300 } : { c: 300 })
   expect(log.warn).not.toHaveBeenCalled()
@@ -105,7 +105,7 @@ test('the pauses of the leader do not count against a follower (LATE-2)', () => 
   expect(log.warn).not.toHaveBeenCalled()
 })
 
-test('occasional long delays demote nobody (LATE-3)', () => {
+test('occasional long delays exclude nobody (LATE-3)', () => {
   const { log, publish } = setUp()
   for (let i = 0; i < 5; i += 1) {
     publish(1, { c: 5000 })
@@ -119,16 +119,16 @@ test('the probation starts when the lateness ends, and doubles with each relapse
   for (const seconds of [30, 60, 120]) {
     publish(100, { c: 500 })
     publish(10 * (seconds - 1))
-    expect(state.demoted).toEqual(['c'])
+    expect(state.excluded).toEqual(['c'])
     publish(20)
-    expect(state.demoted).toEqual([])
+    expect(state.excluded).toEqual([])
   }
 })
 
 test.each([
   ['acknowledges in time', ({ publish }) => publish(40)],
   ['has had no message for a while', ({ state }) => Object.assign(state, { pausedMs: 20_000 })],
-])('a demoted follower that %s is no longer reported (LATE-7)', (_, recover) => {
+])('an excluded follower that %s is no longer reported (LATE-7)', (_, recover) => {
   const leader = setUp()
   leader.publish(2, { c: 500 })
   expect(leader.state.reported).toEqual(['c'])
@@ -136,7 +136,7 @@ test.each([
   recover(leader)
   leader.lateness.tick()
   expect(leader.state.reported).toEqual([])
-  expect(leader.state.demoted, 'the probation continues').toEqual(['c'])
+  expect(leader.state.excluded, 'the probation continues').toEqual(['c'])
 })
 
 test('a restart ends the probation', () => {
@@ -144,23 +144,23 @@ test('a restart ends the probation', () => {
   publish(2, { c: 500 })
   members.c.incarnation = 2
   publish(1)
-  expect(state.demoted).toEqual([])
+  expect(state.excluded).toEqual([])
 })
 
 test('a recovered node takes the place of one that has become slow', () => {
   const { state, publish } = setUp()
   publish(2, { c: 500 })
   publish(20, { b: 500 })
-  expect(state.demoted).toEqual(['b'])
+  expect(state.excluded).toEqual(['b'])
 })
 
-test('two slow followers of four are both demoted', () => {
+test('two slow followers of four are both excluded', () => {
   const { state, publish } = setUp({ ...QUORUM, mirrors: [...'bcde'], syncSet: [...'abcde'] })
   publish(3, { c: 500, d: 500 })
-  expect(state.demoted).toEqual(['c', 'd'])
+  expect(state.excluded).toEqual(['c', 'd'])
 })
 
-test('a demoted replica is excluded only while the queue can do without it (LATE-5)', () => {
+test('an excluded replica stays out only while the queue can do without it (LATE-5)', () => {
   const { lateness, members, publish } = setUp()
   publish(2, { c: 500 })
   expect(lateness.excludes(QUORUM, 'c')).toBe(true)

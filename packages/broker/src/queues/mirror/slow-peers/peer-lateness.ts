@@ -1,22 +1,22 @@
 /**
- * Finds the peers that delay the confirms of the quorum queues and streams that this node leads, and demotes them
+ * Finds the peers that delay the confirms of the quorum queues and streams that this node leads, and excludes them
  * (decision 0093). For each peer one message at a time is timed, in whichever queue or stream comes first.
  *
- * LATE-1 A demoted peer leaves the sync sets that wait for it, unless they need it for their majority. It still receives
+ * LATE-1 An excluded peer leaves the sync sets that wait for it, unless they need it for their majority. It still receives
  * their messages. Mirrored queues wait for a slow mirror, but not for one whose disk hangs.
  * LATE-2 A peer is late only in comparison with a majority that includes this node's disk, and is itself on time. Nobody is
- * demoted for this node's own pauses. A busy node demotes only a peer that is far behind, because under full load some
+ * excluded for this node's own pauses. A busy node excludes only a peer that is far behind, because under full load some
  * follower is always the last.
- * LATE-3 One delay demotes nobody, however long it is.
+ * LATE-3 One delay excludes nobody, however long it is.
  * LATE-4 A peer is readmitted after a probation without lateness, which doubles with each relapse.
- * LATE-5 A queue or stream readmits a demoted peer at once if another member of its sync set fails, stops answering or is
+ * LATE-5 A queue or stream readmits an excluded peer at once if another member of its sync set fails, stops answering or is
  * drained. A peer that is demoted as hung replaces an unresponsive member only if the peer itself responds. Otherwise it
  * would delay the confirms after that member has responded again.
- * LATE-6 No peer is demoted until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms that wait
+ * LATE-6 No peer is excluded until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms that wait
  * for a slow replica bound its unsynced bytes.
- * LATE-7 A demoted peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
+ * LATE-7 An excluded peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
  *
- * Demotion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
+ * Exclusion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
  */
 import type { Clock, Log, NodeId, Timer, Timers } from '@warren/kernel'
 import { isOfGroup, type MemberRecord, needsMajority, type QueueRecord, replicasMin } from '@warren/model'
@@ -32,7 +32,7 @@ const SAMPLE_GAP_MS = 50
 const WATCH_MS = 25
 /** A readmitted peer may need this long to catch up. */
 const REJOIN_MS = 60_000
-/** A demotion that was ruled out is considered again after this much further lateness. */
+/** An exclusion that was ruled out is considered again after this much further lateness. */
 const RECONSIDER_MS = 250
 const NOT_YET = -1
 
@@ -51,9 +51,9 @@ export interface PeerLatenessFacts {
   readonly node: NodeId
   /** The recent mean of the time by which the peer has acknowledged after the majority. */
   readonly latenessMs: number
-  readonly isDemoted: boolean
+  readonly isExcluded: boolean
   /** Since this node's application started. */
-  readonly demotions: number
+  readonly exclusions: number
 }
 
 interface PeerLatenessOptions {
@@ -64,15 +64,15 @@ interface PeerLatenessOptions {
   readonly isBusy: () => boolean
   readonly isCopyingTo: (node: NodeId) => boolean
   /** LATE-6 */
-  readonly mayDemote: () => boolean
-  /** LATE-7. Receives all demoted peers that are still late, after each change. */
+  readonly mayExclude: () => boolean
+  /** LATE-7. Receives all excluded peers that are still late, after each change. */
   readonly changed: (late: readonly NodeId[]) => void
 }
 
 class Peer {
   readonly node: NodeId
   readonly score = new LatenessScore()
-  /** The incarnation that was demoted. */
+  /** The incarnation that was excluded. */
   incarnation: number | undefined = undefined
   wasLateUntilMs = 0
   /** Defined while a sample is under way. The fields below describe that sample. */
@@ -100,17 +100,17 @@ export class PeerLateness {
   }
 
   facts(): readonly PeerLatenessFacts[] {
-    return Array.from(this.#peers.values(), ({ node, score: { meanLatenessMs, isDemoted, demotions } }) => ({
+    return Array.from(this.#peers.values(), ({ node, score: { meanLatenessMs, isExcluded, exclusions } }) => ({
       node,
       latenessMs: Math.round(meanLatenessMs),
-      isDemoted,
-      demotions,
+      isExcluded,
+      exclusions,
     }))
   }
 
-  /** Whether this node has demoted the peer, or the cluster has. */
+  /** Whether this node has excluded the peer, or the cluster has demoted it. */
   isLate(node: NodeId): boolean {
-    return this.#peers.get(node)?.score.isDemoted === true || this.#options.member(node)?.demotion !== undefined
+    return this.#peers.get(node)?.score.isExcluded === true || this.#options.member(node)?.demotion !== undefined
   }
 
   /** The demotion outlasts the hang, so the peer may have recovered. */
@@ -150,7 +150,7 @@ export class PeerLateness {
 
       const peer = this.#peerOf(node)
       const isFree = peer.leader === undefined && nowMs - peer.sentAtMs >= SAMPLE_GAP_MS
-      if (!isFree || !(peer.score.isDemoted || changes.isAwaited(node))) continue
+      if (!isFree || !(peer.score.isExcluded || changes.isAwaited(node))) continue
       if (leader.answeredBy(node) === undefined) continue
       peer.leader = leader
       peer.index = index
@@ -173,7 +173,7 @@ export class PeerLateness {
   /** Hot. Evaluates the samples of one leader, or of all. */
   check(leader?: TimedLeader): void {
     for (let i = this.#timed.length - 1; i >= 0; i -= 1) {
-      const peer = this.#timed[i] // A demotion may have ended other samples.
+      const peer = this.#timed[i] // An exclusion may have ended other samples.
       if (peer?.leader !== undefined && (leader === undefined || leader === peer.leader)) this.#check(peer, peer.leader)
     }
   }
@@ -185,7 +185,7 @@ export class PeerLateness {
       const { node, score } = peer
       const member = this.#options.member(node)
       if (this.isLate(node)) peer.wasLateUntilMs = nowMs + REJOIN_MS
-      if (score.isDemoted && member?.incarnation !== peer.incarnation) this.#readmit(peer, 'it has restarted or left')
+      if (score.isExcluded && member?.incarnation !== peer.incarnation) this.#readmit(peer, 'it has restarted or left')
       if (score.hasPassedProbation(nowMs)) this.#readmit(peer, 'it is no longer late')
       score.age(nowMs)
       if (member === undefined) this.#peers.delete(node)
@@ -216,7 +216,7 @@ export class PeerLateness {
     const majorityMs = peer.majorityMs === NOT_YET ? elapsedMs : peer.majorityMs
     const latenessMs = elapsedMs - majorityMs
     if (latenessMs > TOLERATED_MS) {
-      const isBehindCopy = !score.isDemoted && this.#options.isCopyingTo(node)
+      const isBehindCopy = !score.isExcluded && this.#options.isCopyingTo(node)
       score.observe(majorityMs, latenessMs, isBehindCopy ? TOLERATED_DURING_COPY_MS : TOLERATED_MS, nowMs)
       this.#excuseOwnPause(nowMs)
     }
@@ -228,7 +228,7 @@ export class PeerLateness {
       peer.leader = undefined
       this.#timed.splice(this.#timed.indexOf(peer), 1)
     }
-    if (score.deservesDemotion) this.#considerDemotion(peer, leader, latenessMs)
+    if (score.deservesExclusion) this.#considerExclusion(peer, leader, latenessMs)
   }
 
   #startWatch(): void {
@@ -251,17 +251,17 @@ export class PeerLateness {
     watch.dueMs = nowMs
   }
 
-  #considerDemotion(peer: Peer, leader: TimedLeader, latenessMs: number): void {
-    const { clock, log, member, isBusy, mayDemote } = this.#options
+  #considerExclusion(peer: Peer, leader: TimedLeader, latenessMs: number): void {
+    const { clock, log, member, isBusy, mayExclude } = this.#options
     const { node, score } = peer
     const onTime = leader.record.mirrors.map((each) => this.#peerOf(each)).filter((each) => each.score.isOnTime)
     const neededCount = replicasMin(leader.record) - 1
-    if (!mayDemote() || onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
+    if (!mayExclude() || onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
       score.excuse(RECONSIDER_MS) // LATE-2, LATE-6
       return
     }
 
-    score.demote(clock.nowMs())
+    score.exclude(clock.nowMs())
     peer.incarnation = member(node)?.incarnation
     log.warn('node replicates slowly: quorum queues and streams confirm without it', {
       node: member(node)?.name ?? node,
@@ -270,7 +270,7 @@ export class PeerLateness {
     })
     this.#report()
 
-    const recovered = onTime.filter((each) => each.score.isDemoted)
+    const recovered = onTime.filter((each) => each.score.isExcluded)
     if (onTime.length - recovered.length < neededCount)
       for (const each of recovered) this.#readmit(each, 'another node is slower')
     leader.dropLateReplicas()

@@ -24,7 +24,7 @@ async function open(dormantAfterMs = Number.POSITIVE_INFINITY) {
     return tracker
   }
   const syncSetOf = (uid) => cluster.record('a', uid).syncSet.toSorted().join('')
-  async function demote() {
+  async function exclude() {
     for (let i = 0; i < 3; i += 1) {
       cluster.network.port('c').hold('a')
       await publish(quorum)
@@ -36,12 +36,12 @@ async function open(dormantAfterMs = Number.POSITIVE_INFINITY) {
   }
   const fail = (node) => cluster.commit({ kind: 'nodeDown', node, incarnation: 1 })
   await pass(1000)
-  return { cluster, quorum, idle, mirrored, pass, publish, syncSetOf, demote, fail }
+  return { cluster, quorum, idle, mirrored, pass, publish, syncSetOf, exclude, fail }
 }
 
-test('a quorum queue confirms without a demoted node, and a mirrored queue waits for it (LATE-1)', async () => {
-  const { cluster, quorum, idle, mirrored, publish, syncSetOf, demote } = await open()
-  await demote()
+test('a quorum queue confirms without an excluded node, and a mirrored queue waits for it (LATE-1)', async () => {
+  const { cluster, quorum, idle, mirrored, publish, syncSetOf, exclude } = await open()
+  await exclude()
   cluster.network.port('c').hold('a')
   expect((await publish(quorum)).state).toBe('a')
   expect(cluster.node('c').directory.replicaSize(quorum), 'the replica still gets messages').toBe(4)
@@ -50,18 +50,18 @@ test('a quorum queue confirms without a demoted node, and a mirrored queue waits
   expect((await publish(idle)).state).toBe('a')
 })
 
-test('a demoted node returns after its probation (LATE-4)', async () => {
-  const { quorum, pass, syncSetOf, demote } = await open()
-  await demote()
+test('an excluded node returns after its probation (LATE-4)', async () => {
+  const { quorum, pass, syncSetOf, exclude } = await open()
+  await exclude()
   await pass(25_000)
   expect(syncSetOf(quorum)).toBe('ab')
   await pass(7000)
   expect(syncSetOf(quorum)).toBe('abc')
 })
 
-test('publishes wait for the demoted node when the other follower fails (LATE-5, MIRROR-8)', async () => {
-  const { cluster, quorum, publish, syncSetOf, demote, fail } = await open()
-  await demote()
+test('publishes wait for the excluded node when the other follower fails (LATE-5, MIRROR-8)', async () => {
+  const { cluster, quorum, publish, syncSetOf, exclude, fail } = await open()
+  await exclude()
   cluster.network.port('c').hold('a')
   await publish(quorum)
   await fail('b')
@@ -74,9 +74,9 @@ test('publishes wait for the demoted node when the other follower fails (LATE-5,
   expect(tracker.state).toBe('a')
 })
 
-test('the demoted node replaces a follower that stops answering (LATE-5)', async () => {
-  const { cluster, quorum, pass, publish, syncSetOf, demote } = await open()
-  await demote()
+test('the excluded node replaces a follower that stops answering (LATE-5)', async () => {
+  const { cluster, quorum, pass, publish, syncSetOf, exclude } = await open()
+  await exclude()
   cluster.network.port('b').hold('a')
   const tracker = await publish(quorum)
   await pass(3000)
@@ -106,9 +106,9 @@ test.each([
   expect(syncSetOf(quorum)).toBe(syncSet)
 })
 
-test.each(['is readmitted', 'is needed'])('a queue sleeps until its demoted mirror %s (VISIT-9)', async (event) => {
-  const { cluster, quorum, pass, syncSetOf, demote, fail } = await open(2000)
-  await demote()
+test.each(['is readmitted', 'is needed'])('a queue sleeps until its excluded mirror %s (VISIT-9)', async (event) => {
+  const { cluster, quorum, pass, syncSetOf, exclude, fail } = await open(2000)
+  await exclude()
   await pass(5000)
   const { replicas } = cluster.node('b').directory
   const counts = { ...replicas.counts }
@@ -122,8 +122,8 @@ test.each(['is readmitted', 'is needed'])('a queue sleeps until its demoted mirr
 })
 
 test.each(['quorum', 'mirrored'])('the unsynced bytes of a %s replica are bounded (LOGBACKLOG-1)', async (type) => {
-  const { cluster, pass, demote, ...queues } = await open()
-  await demote()
+  const { cluster, pass, exclude, ...queues } = await open()
+  await exclude()
   const { disk, messageLog, directory } = cluster.node('c')
   disk.hold()
   let count = directory.replicaSize(queues[type])

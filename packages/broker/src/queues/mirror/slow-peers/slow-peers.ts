@@ -32,7 +32,7 @@ export class SlowPeers {
       member: (node) => metadata.current.member(node),
       isBusy: () => this.#load.isBusy,
       isCopyingTo: (node) => this.windows.of(node).isInUse,
-      mayDemote: () => hasCapability(metadata.current.featureFlags, 'reportsLogBacklog'),
+      mayExclude: () => hasCapability(metadata.current.featureFlags, 'reportsLogBacklog'),
       changed: (late) => metadata.reportLateNodes(late),
     })
   }
