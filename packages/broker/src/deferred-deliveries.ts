@@ -7,8 +7,8 @@ import { type DeliveryBacklog, FairQueue, Fifo, type Scheduler, type WorkSource 
 /** An object with work to do at the end of a turn. */
 export interface TurnMember {
   /** Must be false at creation. Only `Turn` changes it. */
-  marked: boolean
-  /** Does all the work, or does a part and marks itself again for the next turn. */
+  isFlushScheduled: boolean
+  /** Does all the work, or does a part and schedules itself again for the next turn. */
   flush(): void
 }
 
@@ -32,7 +32,7 @@ export class DeferredDeliveries {
   }
 
   /**
-   * The member must be marked, and is flushed by a later `flush`. `isInterrupted`: it has just been flushed, and has
+   * The member must be scheduled, and is flushed by a later `flush`. `isInterrupted`: it has just been flushed, and has
    * not delivered all that its consumers can take.
    */
   add(member: TurnMember, source: WorkSource, isInterrupted: boolean): void {
@@ -105,6 +105,6 @@ class SourceBacklog implements DeliveryBacklog {
       this.#caughtUpUnits = this.source.inputUnits
       resume()
     }
-    this.members.push({ marked: true, flush })
+    this.members.push({ isFlushScheduled: true, flush })
   }
 }

@@ -10,6 +10,6 @@ test('a clock that was looked at is looked at again in the next round of the eve
   expect(seen()).toEqual(first)
   clock.skip(70)
   expect(seen()).toEqual(first) // All that one round handles comes at one time.
-  clock.step() // Nothing was marked in it, and it ends all the same.
+  clock.step() // Nothing was scheduled in it, and it ends all the same.
   expect(seen()).toEqual([clock.nowMs(), clock.wallMs()])
 })

@@ -1,14 +1,14 @@
 import { SLICE_UNITS, WORK, WorkSource } from '@warren/kernel'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { MARKED_OUTBOXES_MAX, Turn, type TurnMember } from './turn.ts'
+import { SCHEDULED_OUTBOXES_MAX, Turn, type TurnMember } from './turn.ts'
 
 function open() {
   const time = new ManualTime()
   const turn = new Turn(time)
   const done: string[] = []
   const member = (name: string, more?: () => void): TurnMember => ({
-    marked: false,
+    isFlushScheduled: false,
     flush() {
       done.push(name)
       more?.()
@@ -64,16 +64,16 @@ test('an endless chain of continuations does not hold up the output', () => {
   expect(done).toEqual(['step', 'step', 'step', 'link', 'step', 'step', 'step'])
 })
 
-test('outboxes send between queues when many are marked', () => {
+test('outboxes send between queues when many are scheduled', () => {
   const { time, turn, done, member } = open()
-  for (let i = 0; i <= MARKED_OUTBOXES_MAX; i += 1)
+  for (let i = 0; i <= SCHEDULED_OUTBOXES_MAX; i += 1)
     turn.queueDirty(member('queue', () => turn.outboxDirty(member('outbox'))))
   time.step()
-  const batchOf = (name: string): string[] => new Array<string>(MARKED_OUTBOXES_MAX).fill(name)
+  const batchOf = (name: string): string[] => new Array<string>(SCHEDULED_OUTBOXES_MAX).fill(name)
   expect(done).toEqual([...batchOf('queue'), ...batchOf('outbox'), 'queue', 'outbox'])
 })
 
-test('what marks itself again waits for the next turn', () => {
+test('what schedules itself again waits for the next turn', () => {
   const { time, turn, done, member } = open()
   let left = 2
   const queue = member('queue', () => {
@@ -184,7 +184,7 @@ function connection(name: string, vhost = '/') {
 }
 
 /** Marks `count` queues, each of which takes a tenth of a slice to deliver, as work of `source`. */
-function markQueues({ turn, member }: ReturnType<typeof open>, source: WorkSource, count: number) {
+function scheduleQueues({ turn, member }: ReturnType<typeof open>, source: WorkSource, count: number) {
   turn.scheduler.runAs(source, () => {
     for (let i = 0; i < count; i += 1)
       turn.deliveriesDue(member(source.name, () => turn.scheduler.charge(Math.ceil(SLICE_UNITS / 10))))
@@ -194,7 +194,7 @@ function markQueues({ turn, member }: ReturnType<typeof open>, source: WorkSourc
 test('deliveries beyond the budget wait, but notes are written in their turn (TURN-1)', () => {
   const opened = open()
   const { time, turn, done, member } = opened
-  markQueues(opened, connection('wide'), 100)
+  scheduleQueues(opened, connection('wide'), 100)
   turn.queueDirty(member('note'))
   turn.run()
   expect(done.filter((name) => name === 'wide').length).toBe(20)
@@ -207,12 +207,12 @@ test('deliveries beyond the budget wait, but notes are written in their turn (TU
 test("a quiet client's delivery does not wait for the deferred ones of a wide fan-out", () => {
   const opened = open()
   const wide = connection('wide')
-  markQueues(opened, wide, 100)
+  scheduleQueues(opened, wide, 100)
   opened.turn.run()
   opened.done.length = 0
 
-  markQueues(opened, wide, 20)
-  markQueues(opened, connection('quiet'), 1)
+  scheduleQueues(opened, wide, 20)
+  scheduleQueues(opened, connection('quiet'), 1)
   opened.turn.run()
   expect(opened.done[0]).toBe('quiet')
 })
@@ -309,9 +309,9 @@ test.each([
   ['logDirty', 'log'],
   ['trackerDirty', 'late'],
   ['outboxDirty', 'late'],
-])('%s in the last phase of a turn causes another turn', (mark, name) => {
+])('%s in the last phase of a turn causes another turn', (method, name) => {
   const { time, turn, done, member } = open()
-  turn.outboxDirty(member('outbox', () => turn[mark](member('late'))))
+  turn.outboxDirty(member('outbox', () => turn[method](member('late'))))
 
   time.step()
   time.step()
@@ -338,7 +338,7 @@ test.each([['log'], ['link']])(
   },
 )
 
-test.each(['log', 'link'])('deferred output of the %s goes with urgent output that is already marked', (name) => {
+test.each(['log', 'link'])('deferred output of the %s goes with urgent output that is already scheduled', (name) => {
   const { time, turn, done, member } = open()
   const link = member('link')
 
@@ -362,7 +362,7 @@ test('a run that is demanded during a run does not start the log early (TURN-1)'
   expect(done).toEqual(['first', 'second', 'log'])
 })
 
-test('members that are marked during a flush displace no waiting member', () => {
+test('members that are scheduled during a flush displace no waiting member', () => {
   const { turn, done, member } = open()
 
   for (let round = 0; round < 2; round += 1) {
@@ -401,7 +401,7 @@ test('deliveries that no connection has caused are charged to their vhost', () =
   expect(turn.scheduler.current).not.toBe(sources[0])
 })
 
-test('an outbox is charged once, however often it is marked', () => {
+test('an outbox is charged once, however often it is scheduled', () => {
   const { turn, member } = open()
   const outbox = member('outbox')
   turn.outboxDirty(outbox)
@@ -428,7 +428,7 @@ test('each turn has a new share for background work', () => {
   }
 })
 
-test('an interrupted member that is marked again is flushed only once more', () => {
+test('an interrupted member that is scheduled again is flushed only once more', () => {
   const { turn, done, member } = open()
   const queue = member('queue', () => {
     if (done.length > 1) return
@@ -498,7 +498,7 @@ test('unfinished bulk work is charged a whole slice', () => {
   expect(turn.scheduler.units).toBe(SLICE_UNITS)
 })
 
-/** One read from a new connection marks `count` queues, whose deliveries take `units` each. */
+/** One read from a new connection schedules `count` queues, whose deliveries take `units` each. */
 function receive({ turn, member }: ReturnType<typeof open>, name: string, count: number, units: number) {
   const source = connection(name)
   turn.scheduler.beginInput(source)

@@ -1,10 +1,10 @@
 /**
  * One turn of the event loop. Input (a socket read, a lane batch, a disk completion) is handled synchronously, and only
- * marks what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: commits
+ * schedules a flush of what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: commits
  * continue, queues deliver, the log starts its write, trackers write confirms, and lanes and outboxes send.
  *
  * TURN-1 Deliveries and bulk work have a budget, and what exceeds it waits for later turns. Everything else that is
- * marked is done in the same turn, so the log's write has every note that belongs to its messages.
+ * scheduled is done in the same turn, so the log's write has every note that belongs to its messages.
  */
 import { type Clock, Scheduler, type Timers, WORK, type WorkSource } from '@warren/kernel'
 import { DeferredDeliveries, type TurnMember } from './deferred-deliveries.ts'
@@ -33,10 +33,10 @@ const LOW_LOAD_BYTES = 4096
 const LOW_LOAD_INPUTS = 3
 
 /**
- * Each marked outbox holds a pooled buffer. When this many wait, they send before the next queue delivers, so that a
+ * Each scheduled outbox holds a pooled buffer. When this many wait, they send before the next queue delivers, so that a
  * publish to thousands of queues reuses a few buffers.
  */
-export const MARKED_OUTBOXES_MAX = 256
+export const SCHEDULED_OUTBOXES_MAX = 256
 
 /** Deliveries get as much of a turn as heavy input, so that consumers keep up with any number of publishers. */
 const DELIVERY_SLICES = 2
@@ -64,8 +64,8 @@ export class Turn {
   sliceQueues = 8192
   readonly scheduler: Scheduler
   readonly #timers: Timers
-  readonly #continuations = new MarkedList()
-  readonly #queues = new MarkedList()
+  readonly #continuations = new FlushList()
+  readonly #queues = new FlushList()
   readonly #deferred: DeferredDeliveries
   /** The value of the scheduler's units at which the current run defers further deliveries. */
   #deliveriesUntilUnits = 0
@@ -77,9 +77,9 @@ export class Turn {
   /** The member whose deliveries are being made, and the source that they are charged to. */
   #delivering: TurnMember | undefined = undefined
   #deliveringSource: WorkSource | undefined = undefined
-  readonly #trackers = new MarkedList()
-  readonly #links = new MarkedList()
-  readonly #outboxes = new MarkedList()
+  readonly #trackers = new FlushList()
+  readonly #links = new FlushList()
+  readonly #outboxes = new FlushList()
   #startLog: () => void = () => {}
   #isLogDirty = false
   /** The peer connections with deferred output. The value is true once it has waited for one timer period. */
@@ -123,7 +123,7 @@ export class Turn {
    * whereas an action of `Timers.soon` would follow the run and need another.
    */
   continueWith(action: () => void): void {
-    this.#continuations.add({ marked: false, flush: action })
+    this.#continuations.add({ isFlushScheduled: false, flush: action })
     this.request()
   }
 
@@ -137,7 +137,7 @@ export class Turn {
    * them, or else to `vhost`.
    */
   deliveriesDue(member: TurnMember, vhost?: string): void {
-    if (member.marked) return
+    if (member.isFlushScheduled) return
     const { scheduler } = this
     const { current } = scheduler
     const source = current.kind === 'connection' || vhost === undefined ? current : scheduler.ofVhost(vhost)
@@ -150,11 +150,11 @@ export class Turn {
   /** As `deliveriesDue`, for a member that has used up a slice in `flush`, although its consumers have credit. */
   deliveriesInterrupted(member: TurnMember, vhost: string): void {
     const source = this.#deliveringSource
-    if (member !== this.#delivering || source === undefined || member.marked) {
+    if (member !== this.#delivering || source === undefined || member.isFlushScheduled) {
       this.deliveriesDue(member, vhost) // A commit or a note has flushed the member out of turn.
       return
     }
-    member.marked = true
+    member.isFlushScheduled = true
     this.#deferred.add(member, source, true)
   }
 
@@ -193,7 +193,7 @@ export class Turn {
     }
 
     this.scheduler.charge(this.scheduler.sliceUnits)
-    this.deliveriesDue({ marked: false, flush: () => this.inSlices(step) })
+    this.deliveriesDue({ isFlushScheduled: false, flush: () => this.inSlices(step) })
   }
 
   /** `inSlices` for an array whose items have the same `cost`. Calls `done` in the slice of the last item. */
@@ -232,14 +232,14 @@ export class Turn {
       left -= handled
       this.#backgroundUnits += units
       scheduler.charge(units)
-      if (slice()) this.deliveriesDue({ marked: false, flush: step })
+      if (slice()) this.deliveriesDue({ isFlushScheduled: false, flush: step })
     }
 
     if (this.#backgroundUnits < BACKGROUND_SLICES * scheduler.sliceUnits) step()
-    else this.deliveriesDue({ marked: false, flush: step })
+    else this.deliveriesDue({ isFlushScheduled: false, flush: step })
   }
 
-  /** Does all marked work at once, except the background work, whose results would be discarded. */
+  /** Does all scheduled work at once, except the background work, whose results would be discarded. */
   stop(): void {
     this.#isStopped = true
     this.run(Number.POSITIVE_INFINITY)
@@ -260,14 +260,14 @@ export class Turn {
 
   /** Schedules a flush of the peer connection that may wait a few milliseconds for more records. */
   linkLater(link: TurnMember): void {
-    if (link.marked || this.#later.has(link)) return
+    if (link.isFlushScheduled || this.#later.has(link)) return
     this.#later.set(link, false)
     this.#scheduleDeferred()
   }
 
-  /** Schedules `run`. Marking does this too, so few callers need it. */
+  /** Schedules `run`. Scheduling a flush does this too, so few callers need it. */
   request(): void {
-    // During a run, work marked for a later phase is done in that run, and `run` schedules another for the remainder.
+    // During a run, work scheduled for a later phase is done in that run, and `run` schedules another for the remainder.
     if (this.#request !== 'none' || this.#isRunning) return
     this.#request = 'scheduled'
     this.scheduler.turnEnd.schedule(() => {
@@ -289,7 +289,7 @@ export class Turn {
     this.hurry()
   }
 
-  /** At low load, does the marked work now, because a client waits for it. */
+  /** At low load, does the scheduled work now, because a client waits for it. */
   hurry(): void {
     if (this.#request !== 'scheduled') return
     if (this.#averageBytes > LOW_LOAD_BYTES || this.#averageInputs > LOW_LOAD_INPUTS) return
@@ -297,7 +297,7 @@ export class Turn {
     this.run()
   }
 
-  /** Does what is marked, with at most `slices` of deliveries and bulk work. */
+  /** Does what is scheduled, with at most `slices` of deliveries and bulk work. */
   run(slices: number = DELIVERY_SLICES): void {
     if (this.#isRunning) return
     this.#isRunning = true
@@ -327,7 +327,7 @@ export class Turn {
     if (isDirty) this.request()
   }
 
-  /** Half of the budget is for the members that are newly marked, so that a quiet client's queue goes first. */
+  /** Half of the budget is for the members that are newly scheduled, so that a quiet client's queue goes first. */
   #flushQueues(units: number): void {
     const { scheduler } = this
     const half = units / 2
@@ -376,7 +376,7 @@ export class Turn {
 
   #flushQueue(member: TurnMember): void {
     flushMember(member)
-    if (this.#outboxes.size >= MARKED_OUTBOXES_MAX) this.#outboxes.flush(flushMember)
+    if (this.#outboxes.size >= SCHEDULED_OUTBOXES_MAX) this.#outboxes.flush(flushMember)
   }
 
   #scheduleDeferred(): void {
@@ -396,24 +396,24 @@ export class Turn {
 }
 
 function flushMember(member: TurnMember): void {
-  member.marked = false
+  member.isFlushScheduled = false
   member.flush()
 }
 
 /**
- * Two alternating arrays, so that a member marked during a flush waits for the next flush. They keep their length,
+ * Two alternating arrays, so that a member scheduled during a flush waits for the next flush. They keep their length,
  * because setting it calls into V8's runtime and frees the array's memory. Each member is followed by its source,
  * and by whether it is prepaid.
  */
-class MarkedList {
+class FlushList {
   size = 0
   #current: (TurnMember | WorkSource | boolean | undefined)[] = []
   #spare: (TurnMember | WorkSource | boolean | undefined)[] = []
 
-  /** Returns false if the member was already marked. */
+  /** Returns false if the member was already scheduled. */
   add(member: TurnMember, source?: WorkSource, isPrepaid = false): boolean {
-    if (member.marked) return false
-    member.marked = true
+    if (member.isFlushScheduled) return false
+    member.isFlushScheduled = true
     this.#current[3 * this.size] = member
     this.#current[3 * this.size + 1] = source
     this.#current[3 * this.size + 2] = isPrepaid
@@ -421,7 +421,7 @@ class MarkedList {
     return true
   }
 
-  /** Empties the list. The members are still marked when they are passed to `take`. */
+  /** Empties the list. The members are still scheduled when they are passed to `take`. */
   flush(take: (member: TurnMember, source: WorkSource | undefined, isPrepaid: boolean) => void): void {
     const { size } = this
     if (size === 0) return
@@ -468,7 +468,7 @@ export class TurnTime {
   }
 
   /**
-   * As `wholeMs`, for a caller that is about to mark work, which ends the round. It requests no turn, because an early
+   * As `wholeMs`, for a caller that is about to schedule work, which ends the round. It requests no turn, because an early
    * request would put the turn's end before I/O that otherwise shares its writes.
    */
   get wholeMsBeforeWork(): number {
@@ -496,6 +496,6 @@ export class TurnTime {
     this.#nowMs = nowMs
     this.#wholeMs = Math.ceil(nowMs)
     this.#wallMs = this.#clock.wallMs()
-    this.#turn.request() // The round ends even if nothing is marked in it.
+    this.#turn.request() // The round ends even if nothing is scheduled in it.
   }
 }

@@ -55,20 +55,20 @@ export class RecordedLane {
   isOpen = true
   isCongested = false
   waitingBytes = 0
-  isMarked = false
+  isFlushScheduled = false
   readonly writer = new BatchWriter(new BufferPool(), (batch) => this.#records.push(...recordsOf(batch)))
   readonly #records: WireRecord[] = []
 
-  readonly mark = (): void => {
-    this.isMarked = true
+  readonly scheduleFlush = (): void => {
+    this.isFlushScheduled = true
   }
-  readonly markLater = this.mark
+  readonly scheduleFlushLater = this.scheduleFlush
 
   /** Ends the turn, and returns the records that it sends. `flush` writes the records that the sender has collected. */
   sent(flush?: () => void): WireRecord[] {
-    if (!this.isMarked) return []
+    if (!this.isFlushScheduled) return []
     flush?.()
-    this.isMarked = false
+    this.isFlushScheduled = false
     this.writer.seal()
     return this.#records.splice(0)
   }

@@ -290,7 +290,8 @@ describe('stop', () => {
 
   test('it sends the close at once, destroys a connection after 5 s, and gives up after 10 s', async () => {
     const { broker, connect, run, effects } = await start()
-    const forceClose = () => broker.turn.outboxDirty({ marked: false, flush: () => effects.push('close sent') })
+    const forceClose = () =>
+      broker.turn.outboxDirty({ isFlushScheduled: false, flush: () => effects.push('close sent') })
     let ticks = 0
     broker.stop(connect({ sink: { forceClose, tick: () => void ticks++ } }).done)
     expect(effects.splice(0)).toEqual(['extension: closing all', 'close sent'])

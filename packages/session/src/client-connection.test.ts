@@ -267,7 +267,7 @@ describe('input', () => {
   test('after a small read, the responses are sent before the turn ends', () => {
     const node = new ScriptedNode()
     const { connection } = node.open()
-    node.context.turn.outboxDirty({ marked: false, flush: () => node.effects.push('sent') })
+    node.context.turn.outboxDirty({ isFlushScheduled: false, flush: () => node.effects.push('sent') })
     connection.inputHandled(10)
     expect(node.take()).toEqual(['guard checked', 'sent'])
   })

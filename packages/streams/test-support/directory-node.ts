@@ -58,7 +58,7 @@ export async function directoryNode(placement: object | undefined, options = {})
     dispatcher: {},
     refusals: new RefusalRecorder(),
     lengthLimits: {},
-    openLane: (peer: string) => (closedLanes.has(peer) ? undefined : { writer, mark() {} }),
+    openLane: (peer: string) => (closedLanes.has(peer) ? undefined : { writer, scheduleFlush() {} }),
   }
   const directory = new StreamDirectory(fake(host), { ...storage, ...options })
   const settle = async (): Promise<void> => {

@@ -245,6 +245,6 @@ export class StreamSites {
         else this.time.soon(deliver)
       },
     }
-    return { writer, isCongested: false, mark() {} }
+    return { writer, isCongested: false, scheduleFlush() {} }
   }
 }

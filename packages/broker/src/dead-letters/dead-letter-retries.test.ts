@@ -36,7 +36,7 @@ class Source extends PublishingNode {
   readonly writer: DeadLetterWriter
   annotated = (stored: Content): Content => stored
   readonly #stored: object[] = []
-  #isMarked = false
+  #isFlushScheduled = false
 
   constructor(settings = {}, name = 'source') {
     super()
@@ -57,18 +57,18 @@ class Source extends PublishingNode {
     }
     const source = {
       record,
-      mark: () => this.mark(),
+      scheduleFlush: () => this.scheduleFlush(),
       annotated: (_: number, stored: Content) => this.annotated(stored),
     }
     this.writer = new DeadLetterWriter(source, this.endings, this.notes, { ...this.dependencies, messageLog } as never)
   }
 
   /** As the queue's pump, which runs at the end of the turn. */
-  mark(): void {
-    if (this.#isMarked) return
-    this.#isMarked = true
+  scheduleFlush(): void {
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
     this.time.soon(() => {
-      this.#isMarked = false
+      this.#isFlushScheduled = false
       if (this.endings.waitingCount > 0 || this.endings.table.size > 0) this.writer.write()
     })
   }
@@ -87,7 +87,7 @@ class Source extends PublishingNode {
       })
       this.endings.end(this.#stored.length, this.#stored.length - 1, 0, 'expired')
     }
-    this.mark()
+    this.scheduleFlush()
     return this
   }
 
@@ -282,7 +282,7 @@ test('a long record of waiting messages continues without a further event', () =
 test('a closed writer ignores confirms, publishes and records nothing, and leaves no timer', () => {
   const source = new Source().expire('q:a').pass(1_000)
   source.writer.close()
-  source.expire('q:b').pass(1).mark()
+  source.expire('q:b').pass(1).scheduleFlush()
   expect(source.pass().recorded.size).toBe(0)
   expect([source.time.pendingTimers, source.confirm(), source.gone]).toEqual([0, ['q:a'], []])
 })
@@ -355,7 +355,7 @@ test('only an unroutable message waits for the retention queue, and leaves if th
   const source = new Source(RETAINING).expire('q:a', 'nowhere:b').pass()
   expect([source.confirm(), source.gone]).toEqual([['q:a'], [1]])
   source.declare(RETENTION_QUEUE, 4, { overflow: 'reject-publish', messagesMax: 0 })
-  source.mark()
+  source.scheduleFlush()
   expect([source.pass().sent, source.gone]).toEqual([[], [1, 2]])
 })
 

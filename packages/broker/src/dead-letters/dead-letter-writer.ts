@@ -111,11 +111,11 @@ export class DeadLetterWriter {
     this.#endings = endings
     this.#notes = notes
     this.#dependencies = dependencies
-    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => source.mark() })
+    this.#publisher = new InternalPublisher({ ...dependencies, onCapacity: () => source.scheduleFlush() })
     this.#builder = new DeadLetterBuilder(source, dependencies)
     this.#keepDropped = new DroppedStore(source, dependencies)
     const account = dependencies.account.ofVhost(source.record.vhost)
-    this.#contents = new DeadLetterContents(endings, dependencies.messageLog, account, () => source.mark())
+    this.#contents = new DeadLetterContents(endings, dependencies.messageLog, account, () => source.scheduleFlush())
     this.#blocked = new BlockedTargets({
       timers: dependencies.timers,
       isAwaited: (target) => this.#publisher.isAwaited(target),
@@ -149,7 +149,7 @@ export class DeadLetterWriter {
     this.#progressAtMs = Math.min(this.#progressAtMs, this.#dependencies.clock.nowMs())
     for (let left = DEAD_LETTERS_AT_ONCE; this.#isNextHere() && this.#hasCapacity(); left -= 1) {
       if (left === 0) {
-        this.#source.mark()
+        this.#source.scheduleFlush()
         break
       }
       this.#writeNext()
@@ -207,7 +207,7 @@ export class DeadLetterWriter {
     const answerCount = this.#answerCount
     this.#windowTimer ??= this.#dependencies.timers.after(STALLED_MS, () => {
       this.#windowTimer = undefined
-      this.#source.mark()
+      this.#source.scheduleFlush()
       if (this.#answerCount > answerCount) return
       for (const target of this.#publisher.awaitedQueues) this.#blocked.pause(target)
       this.#publisher.exemptAwaited()
@@ -238,7 +238,7 @@ export class DeadLetterWriter {
     const recorded = messages.filter(({ index }) => !this.#endings.isRevocable(index)) // EXPIRY-8
     this.#notes.add(recorded)
     if (recorded.length < messages.length) this.#notes.skipTo(present(messages.at(-1)).turn)
-    if (messages.length === RECORDED_AT_ONCE) this.#source.mark()
+    if (messages.length === RECORDED_AT_ONCE) this.#source.scheduleFlush()
   }
 
   /**
@@ -375,7 +375,7 @@ export class DeadLetterWriter {
     dead.wasBlocked = true
     dead.assigned = this.#shared(dead.assigned)
     this.#wereBlockedCount += 1
-    this.#source.mark() // DEADLETTER-4
+    this.#source.scheduleFlush() // DEADLETTER-4
   }
 
   #shared(queues: readonly QueueUid[]): readonly QueueUid[] {
@@ -396,7 +396,7 @@ export class DeadLetterWriter {
     }
     this.#retries.set(dead.index, { dead, targets: [target] })
     this.#endings.retry(dead)
-    this.#source.mark()
+    this.#source.scheduleFlush()
   }
 
   /** The message seems to have no target, but the metadata may be out of date. */
@@ -453,14 +453,14 @@ export class DeadLetterWriter {
     if (mayBeRecorded) this.#notes.forget(turn)
 
     this.#progressAtMs = this.#endings.table.size === 0 ? Number.POSITIVE_INFINITY : this.#dependencies.clock.nowMs()
-    this.#source.mark()
+    this.#source.scheduleFlush()
   }
 
   /** DEADLETTER-3 */
   #retain(dead: DeadMessage): void {
     this.#unroutable.add(dead.index)
     if (!this.#endings.scheduleRetry(dead.index, dead.ending, dead.turn)) this.#leave(dead)
-    this.#source.mark()
+    this.#source.scheduleFlush()
   }
 
   /** DEADLETTER-3 */
@@ -471,7 +471,7 @@ export class DeadLetterWriter {
     if (this.#isPausing || this.#postponed.length > POSTPONED_MAX) {
       for (const each of this.#postponed.splice(0)) this.#repeat(each)
     } else if (this.#postponed.length === 1) {
-      this.#source.mark() // DEADLETTER-4
+      this.#source.scheduleFlush() // DEADLETTER-4
       this.#dependencies.timers.after(RETRY_MS, () => this.#isClosed || this.#retryPostponed())
     }
   }
@@ -479,7 +479,7 @@ export class DeadLetterWriter {
   #retryPostponed(): void {
     for (const dead of this.#postponed.splice(0))
       if (!this.#endings.scheduleRetry(dead.index, dead.ending, dead.turn)) this.#leave(dead)
-    this.#source.mark()
+    this.#source.scheduleFlush()
   }
 
   /** All dead-lettering waits until the next attempt of a message without a target. */
@@ -488,11 +488,11 @@ export class DeadLetterWriter {
     if (this.#endings.scheduleRetry(index, ending, turn)) this.#refused.add(index)
     else this.#leave(dead)
     if (this.#isPausing) return
-    this.#source.mark() // DEADLETTER-4
+    this.#source.scheduleFlush() // DEADLETTER-4
     this.#isPausing = true
     this.#dependencies.timers.after(RETRY_MS, () => {
       this.#isPausing = this.#isClosed
-      this.#source.mark()
+      this.#source.scheduleFlush()
     })
   }
 }

@@ -33,7 +33,7 @@ export interface DeadLetterSource {
   readonly record: QueueRecord
   readonly isDeleted: boolean
   /** Schedules the queue's pump, because a message has left or more can be published. */
-  mark(): void
+  scheduleFlush(): void
   /** The content with the annotations that consumers have added. */
   annotated(index: LogIndex, stored: Content): Content
   /** As `QueueMachine.revokeExpiry`. It has no effect once the queue is closed. */

@@ -113,7 +113,7 @@ function storeOf(fields = {}) {
   const record = Object.assign(node.declare('q', 1, { keepDropped: { ms: 700 } }), fields)
   const proposals = []
   node.dependencies.metadata.propose = (command) => proposals.push(command)
-  return { node, proposals, store: new DroppedStore({ record, mark() {} }, node.dependencies) }
+  return { node, proposals, store: new DroppedStore({ record, scheduleFlush() {} }, node.dependencies) }
 }
 
 test.each([

@@ -22,7 +22,7 @@ import type { DeadLetterSource } from './dead-letter.ts'
 
 const RETRY_MS = 1_000
 
-type DroppingQueue = Pick<DeadLetterSource, 'record' | 'mark'>
+type DroppingQueue = Pick<DeadLetterSource, 'record' | 'scheduleFlush'>
 
 interface DroppedStoreDependencies {
   readonly metadata: MetadataAccess
@@ -51,7 +51,7 @@ export class DroppedStore {
     return isOn ? keepDroppedOf(metadata, record) : undefined
   }
 
-  /** False while the queue is being declared; the source is marked when it exists. */
+  /** False while the queue is being declared; the source's flush is scheduled when it exists. */
   isReady(): boolean {
     const { record } = this.#source
     const { current: metadata } = this.#dependencies.metadata
@@ -66,7 +66,7 @@ export class DroppedStore {
     this.#isDeclaring = true
     const goOn = (): void => {
       this.#isDeclaring = false
-      this.#source.mark()
+      this.#source.scheduleFlush()
     }
     metadata.propose(declareDroppedQueue(record), (outcome) => {
       if (outcome.ok) {

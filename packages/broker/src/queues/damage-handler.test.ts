@@ -167,7 +167,7 @@ test('each message waits for a mirror as long as any other, however long ago one
     note: () => {},
     mirrors: { holdersOf: () => holder },
     machine: { stored: { peek: () => undefined }, lose: (index: number) => lost.push(index) > 0 },
-    pump: { mark: () => {} },
+    pump: { scheduleFlush: () => {} },
   }
   const messageLog = { damage: { onFound: (_: readonly unknown[], _occasion: string) => {} } }
   new DamageHandler({

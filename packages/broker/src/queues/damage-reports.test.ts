@@ -24,7 +24,7 @@ function open({ holders = [] as string[], state = 'ready' } = {}) {
     note() {},
     mirrors: { holdersOf: () => holders },
     machine: { stored, lose: (index: number) => state === 'ready' && lost.push(index) > 0 },
-    pump: { mark() {} },
+    pump: { scheduleFlush() {} },
   }
   const damage = { onFound: (_messages: readonly unknown[], _occasion: string) => {} }
   const log = new LineLog()

@@ -31,7 +31,7 @@ function open(singleActiveConsumer = true, sliceMessages = 65_536) {
     record,
     isClosed: false,
     machine: { awaitHolders: () => events.push('await holders') },
-    pump: { sliced: { block: () => events.push('block'), unblock: () => events.push('unblock') }, mark() {} },
+    pump: { sliced: { block: () => events.push('block'), unblock: () => events.push('unblock') }, scheduleFlush() {} },
     consumerRegistry: {
       claimed: {
         claim: () => true,

@@ -36,7 +36,7 @@ function lead(changes = {}, { isDraining = false, hasFlag = true, returnsCount =
         queue.producers = queue.producers.filter((producer) => !isOver(...producer))
       },
     },
-    pump: { mark() {} },
+    pump: { scheduleFlush() {} },
     storedRuns: () => IndexRuns.of([1]),
     prepareHandOver: (prepared) => prepared(resume),
   }

@@ -34,7 +34,7 @@ function open(changes: RecordChanges = {}) {
   const sent: number[] = []
   const calls: string[] = []
   const writer = { buffer: Buffer.alloc(256), offset: 0, begin: (kind: number) => sent.push(kind), end() {} }
-  const lane = { writer, mark() {}, client: { consumerCount: 0 } }
+  const lane = { writer, scheduleFlush() {}, client: { consumerCount: 0 } }
   const messageLog = {
     appendedSequence: 0,
     durableSequence: 0,

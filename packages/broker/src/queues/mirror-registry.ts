@@ -120,7 +120,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #awaitingSync: Replica[] = []
   readonly #leaders: LeaderRounds
   readonly #sessionLog: SummaryLog
-  readonly #leaderHost: Omit<MirrorLeaderHost, 'mark'>
+  readonly #leaderHost: Omit<MirrorLeaderHost, 'scheduleFlush'>
   /** The highest session number of any queue that has fallen asleep. One number for all of them takes no memory. */
   #lastDormantSession = 0
 
@@ -170,7 +170,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** Starts replicating a queue that this node leads. `formerMembers` is given if the queue was dormant. */
   lead(queue: LocalQueue, formerMembers: FormerMembers | undefined): MirrorLeader {
     const propose: MirrorLeaderHost['propose'] = (...proposal) => this.#proposeFor(queue, ...proposal)
-    const host = { ...this.#leaderHost, propose, mark: () => flushSoon(queue) }
+    const host = { ...this.#leaderHost, propose, scheduleFlush: () => flushSoon(queue) }
     if (formerMembers === undefined) return new MirrorLeader(queue, host)
 
     // `forgetProducers` skips dormant queues. The mirrors take over the leader's table when their sessions start.
@@ -335,7 +335,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const lane = this.#lane(record.leader)
     if (lane === undefined) return
     writeMirrorNumbers(lane.writer, KIND_MIRROR_WAKE, record)
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   /** LATE-1. The queues that wait for a node do not wait for the next tick once the cluster has demoted it. */
@@ -424,7 +424,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, replica, stored, replica.session)
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   /** For the record that starts a session, and for the requeue notes that precede it. */
@@ -472,7 +472,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, session)
-    lane.mark()
+    lane.scheduleFlush()
     return true
   }
 
@@ -547,7 +547,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const lane = replica.leader === undefined ? undefined : this.#lane(replica.leader)
     if (lane === undefined) return
     writeMirrorNumbers(lane.writer, kind, replica, replica.session, value)
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   #lane(node: NodeId): MirrorLane | undefined {

@@ -58,7 +58,7 @@ export class TransactionMessages {
       get record() {
         return queue.record
       },
-      mark: () => {},
+      scheduleFlush: () => {},
     }
     this.dropped = new DroppedStore(source, dependencies)
     this.holdsCommits = queue.record.name === COMMIT_QUEUE

@@ -35,7 +35,7 @@ export interface ConfirmSink {
 }
 
 export class ConfirmTracker implements ConfirmParts, TurnMember {
-  marked = false
+  isFlushScheduled = false
   readonly #turn: Turn
   readonly #sink: ConfirmSink
   readonly #publisher: Pick<ChannelHost, 'waitAtGate' | 'record'>
@@ -211,7 +211,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   }
 
   #settled(seqNo: number): void {
-    if (!this.marked) this.#turn.trackerDirty(this)
+    if (!this.isFlushScheduled) this.#turn.trackerDirty(this)
     const isFailed = this.#flags[seqNo & (this.#parts.length - 1)] === FAILED
     if (isFailed) this.#failed.push(seqNo)
     if (seqNo === this.#oldest) this.#advance()

@@ -83,7 +83,7 @@ export interface Backpressure {
 }
 
 export class Outbox implements Backpressure, TurnMember, OutputWaiter {
-  marked = false
+  isFlushScheduled = false
   buffer: Buffer = NO_BUFFER
   offset = 0
   /** The bytes outside `buffer` that the operating system has not accepted yet. */
@@ -233,7 +233,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   /** Commits `bytes` that were written at `offset`. */
   advance(bytes: number): void {
     this.offset += bytes
-    if (!this.marked) this.#turn.outboxDirty(this)
+    if (!this.isFlushScheduled) this.#turn.outboxDirty(this)
   }
 
   append(bytes: Uint8Array): void {
@@ -259,7 +259,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.#gathered.addView(view, sent)
     this.inFlightBytes += view.length
     if (this.#gathered.bytes >= OUTBOX_BYTES_MAX) this.flush()
-    else if (!this.marked) this.#turn.outboxDirty(this)
+    else if (!this.isFlushScheduled) this.#turn.outboxDirty(this)
   }
 
   flush(): void {

@@ -106,7 +106,7 @@ interface Rejection {
 
 /** The rejected messages of one feed, until their dead-letter queues have them. Each attempt reads its message again. */
 export class PendingRejections implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   /** The messages that have not ended. */
   size = 0
   readonly #lookup: MessageLookup

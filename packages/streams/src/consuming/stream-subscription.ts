@@ -34,7 +34,7 @@ export const TURN_BYTES_MAX: number = 512 * 1024
 export const STEP_BYTES = 256
 
 export class StreamSubscription implements ConsumerHandle, TurnMember {
-  marked = false
+  isFlushScheduled = false
   readonly options: ConsumeOptions
   readonly streamOptions: StreamConsumeOptions
   readonly filters: CursorFilters

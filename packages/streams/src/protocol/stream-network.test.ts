@@ -5,7 +5,7 @@ import { StreamNetwork } from './stream-network.ts'
 
 /** Node a has a lane only to b. */
 function setUp(random = 1) {
-  const lane = { writer: recordWriter(() => {}), isCongested: false, mark: vi.fn() }
+  const lane = { writer: recordWriter(() => {}), isCongested: false, scheduleFlush: vi.fn() }
   const host = { nodeId: 'a', random: { below: () => random }, openLane: (node) => (node === 'b' ? lane : undefined) }
   const network = new StreamNetwork(host, () => {})
   const done = vi.fn()
@@ -25,7 +25,7 @@ test('a message makes its lane flush, and is dropped if there is no lane', () =>
   const { ask, lane } = setUp()
   ask('b')
   ask('c')
-  expect(lane.mark).toHaveBeenCalledOnce()
+  expect(lane.scheduleFlush).toHaveBeenCalledOnce()
 })
 
 test.each(['writable', 'closed'])('a sender that waits for a congested lane retries once when it is %s', (event) => {

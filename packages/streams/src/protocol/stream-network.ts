@@ -29,7 +29,7 @@ interface OpenQuestion {
 }
 
 export class StreamNetwork implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   readonly #host: StreamPluginHost
   readonly #receive: (from: NodeId, envelope: Envelope, bytes: Buffer) => void
   readonly #questions = new Map<number, OpenQuestion>()
@@ -77,7 +77,7 @@ export class StreamNetwork implements TurnMember {
     const lane = this.#host.openLane(to)
     if (lane === undefined) return
     writeEnvelope(lane.writer, envelope, bytes)
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   /** Returns the question's id. The caller enforces a deadline, and calls `forget` when it stops waiting. */

@@ -22,7 +22,7 @@ test('a basic.get that waited for a paged-out message is not answered while the 
   await cluster.quiet()
   expect(got.text).toBeUndefined()
   pump.sliced.unblock()
-  pump.mark()
+  pump.scheduleFlush()
   await cluster.quiet()
   expect(got.text).toBe('m1*')
 })

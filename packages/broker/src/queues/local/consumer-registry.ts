@@ -122,7 +122,7 @@ export class ConsumerRegistry implements AwaitingQueue {
     this.#dependencies.suspended.added(this, options)
     this.#queue.clientReturned()
     this.#claimed?.resume(added.value)
-    this.#pump.markIfBusy()
+    this.#pump.scheduleFlushIfBusy()
     return ok(this.#handleOf(added.value))
   }
 
@@ -176,7 +176,7 @@ export class ConsumerRegistry implements AwaitingQueue {
     })
   }
 
-  /** Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller marks the pump. */
+  /** Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller schedules the pump's flush. */
   settle(index: LogIndex, outcome: MachineOutcome): boolean {
     this.#claimed?.settling(index)
     if (this.#locked?.has(index) === true) {
@@ -222,7 +222,7 @@ export class ConsumerRegistry implements AwaitingQueue {
     if (outcome === undefined || this.#host.end !== undefined) return
     if (outcome === 'pulled') this.#machine.settle(index, 'return', 0)
     else this.settle(index, outcome)
-    this.#pump.markIfBusy()
+    this.#pump.scheduleFlushIfBusy()
   }
 
   /** As `QueueOperations.takeBack`. `outcome` is a requeue or one of its variants. */
@@ -231,7 +231,7 @@ export class ConsumerRegistry implements AwaitingQueue {
     const { sliced } = this.#pump
     sliced.beginReturn(indexes, (index) => this.settle(index, outcome))
     if (indexes.length <= RETURNED_MAX) sliced.step()
-    this.#pump.mark()
+    this.#pump.scheduleFlush()
   }
 
   get claimed(): ClaimedMessages {
@@ -242,7 +242,7 @@ export class ConsumerRegistry implements AwaitingQueue {
   /** Gives the holders that have subscribed again their messages back. */
   resumeHolders(): void {
     this.#claimed?.resumeAll()
-    this.#pump.markIfBusy()
+    this.#pump.scheduleFlushIfBusy()
   }
 
   #acquireSelector(options: ConsumeOptions): Result<ConsumerSelector | undefined, string> {
@@ -262,11 +262,11 @@ export class ConsumerRegistry implements AwaitingQueue {
     const pump = this.#pump
     const handOver = (): void => {
       machine.handOver(consumer)
-      pump.markIfBusy()
+      pump.scheduleFlushIfBusy()
     }
     const creditAvailable = (): void => {
       machine.creditAvailable(consumer)
-      pump.markIfBusy()
+      pump.scheduleFlushIfBusy()
     }
     return {
       cancel: (done, delaysHandOver = false) => {
@@ -288,7 +288,7 @@ export class ConsumerRegistry implements AwaitingQueue {
 
   #remove(consumer: QueueConsumer<LocalRequest>, cause: 'cancelled' | 'lost', done: () => void): void {
     const wasThere = this.#machine.removeConsumer(consumer)
-    this.#pump.markIfBusy()
+    this.#pump.scheduleFlushIfBusy()
     if (!wasThere) {
       done()
       return
@@ -330,11 +330,11 @@ export class ConsumerRegistry implements AwaitingQueue {
   #answerGet(noAck: boolean, done: GetDone): void {
     const { gotIndex: index, gotPosition: position, gotRedelivered: redelivered, readyCount: remaining } = this.#machine
     const { countsDeliveries } = QUEUE_TYPES[this.#queue.record.settings.type]
-    this.#pump.mark()
+    this.#pump.scheduleFlush()
     this.#host.traces?.handedOut(index, position, redelivered, {})
     const content = this.#host.locate(index, position, redelivered, countsDeliveries, true)
     const { buffer: source, contentStart, contentEnd, front } = content
     done(ok({ index, redelivered, source, contentStart, contentEnd, front, remaining }))
-    if (noAck && this.settle(index, 'ack')) this.#pump.markIfBusy()
+    if (noAck && this.settle(index, 'ack')) this.#pump.scheduleFlushIfBusy()
   }
 }

@@ -113,7 +113,7 @@ export class LeaderQueue {
     const { machine, pump } = this.#queue
     const count = machine.delayed.endRetryDelays()
     pump.deliverNow()
-    pump.mark()
+    pump.scheduleFlush()
     return count
   }
 }

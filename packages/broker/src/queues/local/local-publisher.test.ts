@@ -57,7 +57,7 @@ function open() {
       admission: { failure: { cause: 'maxLength' }, noteId: () => events.push(`${uid}: id`) },
       enqueue: (_position: number, _message: unknown, flags: number) => events.push(`${uid}: enqueue ${flags}`),
       note: (key: string) => events.push(`${uid}: note ${key}`),
-      notes: { mark() {} },
+      notes: { scheduleFlush() {} },
       machine: { returns: { recall() {} } },
       pump: { notes: { safeUpTo: (index: number) => events.push(`${uid}: safe up to ${index}`) } },
     }

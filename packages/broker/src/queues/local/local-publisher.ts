@@ -356,7 +356,7 @@ export class LocalPublisher {
       sequence,
       redelivered ? MESSAGE_REDELIVERED : 0,
     )
-    queue.notes.mark()
+    queue.notes.scheduleFlush()
     return parts
   }
 

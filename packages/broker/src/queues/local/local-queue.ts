@@ -206,7 +206,7 @@ export class LocalQueue {
     this.pump.notes.update()
     if (this.mirrors !== undefined) this.pump.notes.holdUntilMirrorsHaveWatermark()
     this.#inheritance.beginEra()
-    this.pump.markIfBusy()
+    this.pump.scheduleFlushIfBusy()
   }
 
   get record(): QueueRecord {
@@ -297,7 +297,7 @@ export class LocalQueue {
     this.#record = record
     this.handle.record = record
     this.machine.isPaused = record.pausedAtMs !== undefined
-    if (isPauseChanged) this.pump.mark() // Also answers the drains that wait for a selector's search.
+    if (isPauseChanged) this.pump.scheduleFlush() // Also answers the drains that wait for a selector's search.
     if (isReordered) this.pump.reorder()
     this.admission.update(record)
     if (isNew) this.#beginEpoch()
@@ -305,7 +305,7 @@ export class LocalQueue {
     this.#updateMirrors()
     this.pump.notes.update()
     this.#inheritance.beginEra()
-    this.pump.markIfBusy()
+    this.pump.scheduleFlushIfBusy()
     if (isSyncedFromNow) this.mirrors?.sync() // Includes mirrors that the previous policy left to a manual sync.
   }
 
@@ -405,7 +405,7 @@ export class LocalQueue {
       const timed = ttlMs === NO_TTL ? 0 : MESSAGE_TIMED
       this.machine.enqueue(position, bodyBytes, flags | timed, priority, ttlMs, nowMs - ageMs)
     }
-    if (selected === runLength - 1) this.pump.markIfBusy()
+    if (selected === runLength - 1) this.pump.scheduleFlushIfBusy()
   }
 
   consume(options: ConsumeOptions, done: (result: Result<ConsumerHandle, QueueError>) => void): void {
@@ -422,7 +422,7 @@ export class LocalQueue {
   }
 
   settle(index: LogIndex, outcome: MachineOutcome): void {
-    if (this.consumerRegistry.settle(index, outcome)) this.pump.markIfBusy()
+    if (this.consumerRegistry.settle(index, outcome)) this.pump.scheduleFlushIfBusy()
   }
 
   /** Adds an encoded AMQP 1.0 map to the annotations of a message that is about to be requeued or rejected. */
@@ -445,7 +445,7 @@ export class LocalQueue {
       this.admission.purged()
       if (this.#closedWith !== undefined) return done(fail(this.#closedWith))
       this.pump.sliced.purge((count) => done(this.#closedWith === undefined ? ok(count) : fail(this.#closedWith)))
-      this.pump.mark()
+      this.pump.scheduleFlush()
     })
   }
 

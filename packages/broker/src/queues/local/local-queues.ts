@@ -214,7 +214,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       this.#withholding.delete(queue.uid)
       if (!queue.isClosed && !this.#isStopped) this.publisher.whenSafe(queue, () => hold.release())
     }
-    this.turn.queueDirty({ marked: false, flush })
+    this.turn.queueDirty({ isFlushScheduled: false, flush })
   }
 
   all(): Iterable<LocalQueue> {

@@ -91,21 +91,21 @@ export class PacedFill implements WindowUser {
   }
 
   pumpLater(): void {
-    this.#host.mark()
+    this.#host.scheduleFlush()
   }
 
   /** Sends this turn's part of the slice. */
   send(progress: MirrorProgress, lane: MirrorLane): void {
-    const { messageLog, clock, mark, syncBytesPerSecond } = this.#host
+    const { messageLog, clock, scheduleFlush, syncBytesPerSecond } = this.#host
     const rate = (needsMajority(this.#queue.record) ? undefined : syncBytesPerSecond) ?? Number.POSITIVE_INFINITY
     const leftInSlice = Math.min(PACED_BYTES_MAX, rate / SLICES_PER_SECOND) - this.#bytes
     const bytesMax = Math.min(leftInSlice, this.#window.capacityFor(this))
-    const { sentBytes, stop } = fillSlice(this.#queue, progress, lane, messageLog, mark, bytesMax)
+    const { sentBytes, stop } = fillSlice(this.#queue, progress, lane, messageLog, scheduleFlush, bytesMax)
     this.#bytes += sentBytes
     this.#sentAtMs = clock.nowMs()
     this.#window.sent(this, sentBytes)
 
-    if (stop === 'endOfTurn') mark()
+    if (stop === 'endOfTurn') scheduleFlush()
     if (stop !== 'limit') return
     if (this.#bytes === 0) {
       this.#window.wait(this)

@@ -39,7 +39,7 @@ function open(record: object = {}, count = 0) {
     positionOf: (index: number) => (stored.has(index) ? index : undefined),
   }
   const located = { buffer: MESSAGE, recordStart: 0, contentEnd: MESSAGE.length }
-  let isMarked = false
+  let isFlushScheduled = false
   const leader = new MirrorLeader(queue, {
     nodeId: a,
     messageLog: { isInMemory: () => true, locate() {}, located },
@@ -50,15 +50,15 @@ function open(record: object = {}, count = 0) {
     isRunning: (node) => !nodes.down.includes(node),
     requeueNotesMax: () => Number.POSITIVE_INFINITY,
     incarnationOf: () => nodes.incarnation,
-    mark() {
-      isMarked = true
+    scheduleFlush() {
+      isFlushScheduled = true
     },
     propose: ({ kind, node }) => events.push(`${kind} ${node}`),
   })
   /** Ends the turn, and returns the records that have been sent to the mirror since the last call. */
   function sent(node = b): string[] {
-    if (isMarked) {
-      isMarked = false
+    if (isFlushScheduled) {
+      isFlushScheduled = false
       leader.flush()
     }
     return lanes.get(node).sent().map(shown)
@@ -93,7 +93,7 @@ function open(record: object = {}, count = 0) {
   }
   const lane = lanes.get(b)
   const take = () => events.splice(0)
-  const rest = { publish, settle, update, synchronise, tick, sent, take, isMarked: () => isMarked }
+  const rest = { publish, settle, update, synchronise, tick, sent, take, isFlushScheduled: () => isFlushScheduled }
   return { leader, lane, nodes, time, ...rest }
 }
 
@@ -212,7 +212,7 @@ test('a closed leader sends and proposes nothing, and its indexes stay', () => {
   leader.acknowledged(b, 3)
   leader.opened(b)
   tick()
-  lane.mark() // Another queue flushes the lane.
+  lane.scheduleFlush() // Another queue flushes the lane.
   expect(sent()).toEqual([])
   expect(take()).toEqual([])
   expect(leader.safe).toBe(0)
@@ -344,13 +344,13 @@ describe('synchronisation', () => {
   })
 
   test('of an awaited mirror sends a slice in every turn, while its lane is not congested', () => {
-    const { leader, lane, sent, isMarked } = open({ syncSet: [a, b] }, 70)
+    const { leader, lane, sent, isFlushScheduled } = open({ syncSet: [a, b] }, 70)
     leader.compared(b, IndexRuns.of([]))
     expect(sent().length).toBe(32)
     expect(sent().length).toBe(32)
     lane.isCongested = true
     expect(sent()).toEqual([])
-    expect(isMarked()).toBe(false)
+    expect(isFlushScheduled()).toBe(false)
     lane.isCongested = false
     leader.writable(b)
     expect(sent().slice(-2)).toEqual(['fill 70', 'filled'])

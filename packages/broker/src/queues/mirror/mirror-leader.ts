@@ -308,7 +308,7 @@ export class MirrorLeader implements TimedLeader {
 
   /** The lane to the node is writable again. */
   writable(node: NodeId): void {
-    if (this.#mirrors.get(node)?.mayFill || this.#sessions.isOpening(node)) this.#host.mark()
+    if (this.#mirrors.get(node)?.mayFill || this.#sessions.isOpening(node)) this.#host.scheduleFlush()
   }
 
   /**
@@ -375,7 +375,7 @@ export class MirrorLeader implements TimedLeader {
     const isRebuilt = isRebuiltAfterSiteChange(this.#queue.record, this.#queue.notes, missing.firsts[0] ?? 0)
     const isWanted = progress.isWanted ?? (isReturning || isRebuilt || isSyncedAutomatically(this.#queue.record))
     progress.compared(missing, this.#changes.isAwaited(node) || isWanted)
-    this.#host.mark()
+    this.#host.scheduleFlush()
   }
 
   /** A mirror has stored the new messages up to `index`. */
@@ -398,7 +398,7 @@ export class MirrorLeader implements TimedLeader {
     this.#sessions.sliceAcknowledged(node, progress)
     this.#timeAnswer(node)
     if (delayMs > 0) this.#host.timers.after(delayMs, () => this.#resumeFill(progress))
-    else if (progress.mayFill) this.#host.mark()
+    else if (progress.mayFill) this.#host.scheduleFlush()
 
     // After the last slice the mirror is in sync, so its acknowledgements count and it may join (MIRROR-3).
     this.#advance()
@@ -412,7 +412,7 @@ export class MirrorLeader implements TimedLeader {
 
   #resumeFill(progress: MirrorProgress): void {
     progress.resumeFill()
-    if (progress.mayFill && !this.#isClosed) this.#host.mark()
+    if (progress.mayFill && !this.#isClosed) this.#host.scheduleFlush()
   }
 
   /** `sync_queue`: synchronises all mirrors that lag, and returns their number. */
@@ -423,7 +423,7 @@ export class MirrorLeader implements TimedLeader {
       if (isLagging) laggingCount += 1
     }
 
-    this.#host.mark()
+    this.#host.scheduleFlush()
     return laggingCount
   }
 
@@ -453,7 +453,7 @@ export class MirrorLeader implements TimedLeader {
 
     // A mirror that is not synchronised catches up when the messages that it lacks have left the queue.
     const hasDrained = progress.drain((index) => this.#queue.holds(index as LogIndex))
-    if (hasDrained) this.#host.mark()
+    if (hasDrained) this.#host.scheduleFlush()
 
     // A mirror that timed out while joining is still in sync by its phase. It must not join again until it answers.
     const owesAnswers = progress.isInSync || this.#changes.isAwaited(node)

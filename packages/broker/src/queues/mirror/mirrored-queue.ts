@@ -15,9 +15,9 @@ export interface MirrorLane {
   /** LOGBACKLOG-1 */
   readonly hasLogBacklog?: boolean
   /** Sends the written records at the end of the turn. */
-  mark(): void
+  scheduleFlush(): void
   /** Sends the written records with the next batch, or after a few milliseconds. */
-  markLater(): void
+  scheduleFlushLater(): void
 }
 
 /** Hot. Whether the link or the disk of the mirror's node takes no further messages for now. */
@@ -66,7 +66,7 @@ export interface MirrorLeaderHost {
   /** Hot. False while a node may not know `MIRROR_REFERENCE`. */
   sendsReferences(): boolean
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
-  mark(): void
+  scheduleFlush(): void
   /** A proposal that had to wait is dropped unless it `isWanted` by then (SYNCLIMIT-2). */
   propose(command: Command, done: (outcome: 'done' | 'refused' | 'unknown') => void, isWanted?: () => boolean): void
 }

@@ -73,6 +73,6 @@ export class PartedReplicas {
     const lane = this.#options.lane(to)
     if (lane === undefined) return
     writeMirrorNumbers(lane.writer, kind, queue)
-    lane.mark()
+    lane.scheduleFlush()
   }
 }

@@ -71,7 +71,7 @@ export interface ReplicaHost {
 const ABSENT_INDEXES_MAX = 65_536
 
 export class Replica implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   /** Whether the host has listed this replica for the next log sync. */
   isListed = false
   readonly uid: QueueUid
@@ -374,7 +374,7 @@ export class Replica implements TurnMember {
     const isAcknowledged = index > 0
     if (isAcknowledged) {
       this.#acknowledgements.received(index)
-      this.#mark()
+      this.#scheduleFlush()
     }
 
     if (key === NOTES.delivered) {
@@ -409,7 +409,7 @@ export class Replica implements TurnMember {
     const isNumbered = this.#producers.acceptNext(isLogged)
     if (!isFill) this.#acknowledgements.received(index)
     if (!isFill && index > this.notes.unprovenIndex) this.notes.markWhole() // POSITION-7
-    this.#mark()
+    this.#scheduleFlush()
 
     this.#messages.releaseUnusableCopy(index)
     if (this.#reused?.has(index) === true) this.#releaseReused(index, isLogged)
@@ -479,7 +479,7 @@ export class Replica implements TurnMember {
     }
 
     this.#acknowledgements.sliceEnded()
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   /** At the end of the turn: logs the settlements, and acknowledges the messages that are durable. */
@@ -580,10 +580,10 @@ export class Replica implements TurnMember {
     const mayBeInLog = (meta & MESSAGE_LOGGED) !== 0 || this.#host.messageLog.mayHaveAdded(this.uid, index)
     if (!mayBeInLog) return
     this.#settled.add(index)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
-  #mark(): void {
-    if (!this.marked) this.#host.turn.queueDirty(this)
+  #scheduleFlush(): void {
+    if (!this.isFlushScheduled) this.#host.turn.queueDirty(this)
   }
 }

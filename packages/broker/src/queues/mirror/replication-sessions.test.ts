@@ -48,7 +48,7 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     isRunning: () => true,
     requeueNotesMax: () => 1,
     incarnationOf: () => 1,
-    mark: () => due.add(queue),
+    scheduleFlush: () => due.add(queue),
     propose: vi.fn(),
   }
   const leader = new MirrorLeader(queue, host, history)

@@ -78,7 +78,7 @@ export class ReplicationSessions {
     progress.closed() // REQUEUES-1
     this.#transfers ??= new Map()
     this.#transfers.set(node, new RequeueNoteTransfer(this.#queue.epoch, this.#queue.notes))
-    this.#host.mark()
+    this.#host.scheduleFlush()
   }
 
   /** True while the requeue notes are sent ahead of the node's session. */
@@ -113,7 +113,7 @@ export class ReplicationSessions {
     const alive = this.#queue.storedRuns()
     const sent = notes.all({ skipsReturns }).map(sureNote)
     writeMirrorOpen(lane.writer, this.#queue, this.#sessionNumbers(node), alive, notes.producers.since, sent)
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   #sessionNumbers(node: NodeId): SessionNumbers {
@@ -137,9 +137,9 @@ export class ReplicationSessions {
 
     const slice = transfer.takeSlice(this.#host.requeueNotesMax())
     writeMirrorRequeues(lane.writer, this.#queue, this.#sessionNumbers(node), slice)
-    lane.mark()
+    lane.scheduleFlush()
     if (!transfer.isComplete) {
-      this.#host.mark()
+      this.#host.scheduleFlush()
       return
     }
 
@@ -172,7 +172,7 @@ export class ReplicationSessions {
       else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && this.#host.sendsReferences())
         writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
-      lane.mark()
+      lane.scheduleFlush()
       if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node
     }
     return congested
@@ -187,7 +187,7 @@ export class ReplicationSessions {
       const lane = this.#laneInSession(node, progress)
       if (lane === undefined) continue
       writeMirrorNote(lane.writer, this.#queue, note, index)
-      lane.mark()
+      lane.scheduleFlush()
     }
   }
 
@@ -195,7 +195,7 @@ export class ReplicationSessions {
   addSettled(index: LogIndex): void {
     if (this.#mirrors.size === 0) return
     this.#settled.add(index)
-    this.#host.mark()
+    this.#host.scheduleFlush()
   }
 
   /** At the end of the turn: sends the settlements, and the next slice to each mirror that is being synchronised. */
@@ -213,7 +213,7 @@ export class ReplicationSessions {
       const lane = progress.isInSync ? this.#host.lane(node) : undefined
       if (lane === undefined) continue
       writeMirrorNumbers(lane.writer, KIND_MIRROR_SLEEP, this.#queue)
-      lane.mark()
+      lane.scheduleFlush()
     }
   }
 
@@ -223,14 +223,14 @@ export class ReplicationSessions {
 
     // The last slice lets the mirror join the sync set, where it must have no message that the queue has settled.
     assert(this.#settled.size === 0, 'MIRROR-3: the settlements precede each slice')
-    const { messageLog, mark } = this.#host
+    const { messageLog, scheduleFlush } = this.#host
     if (this.#syncSet.isAwaited(node)) {
-      const { stop } = fillSlice(this.#queue, progress, lane, messageLog, mark)
-      if (stop === 'endOfTurn') mark()
+      const { stop } = fillSlice(this.#queue, progress, lane, messageLog, scheduleFlush)
+      if (stop === 'endOfTurn') scheduleFlush()
     } else {
       this.#fillOf(node).send(progress, lane)
     }
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   #fillOf(node: NodeId): PacedFill {
@@ -246,7 +246,7 @@ export class ReplicationSessions {
       const lane = this.#laneInSession(node, progress)
       if (lane === undefined) continue
       writeMirrorRuns(lane.writer, KIND_MIRROR_SETTLE, this.#queue, this.#settled)
-      lane.markLater()
+      lane.scheduleFlushLater()
     }
     this.#settled.clear()
   }

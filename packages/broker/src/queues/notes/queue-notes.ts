@@ -27,7 +27,7 @@ interface NoteDependencies {
 }
 
 export class QueueNotes implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   /** The estimated memory of the deduplication ids among the notes. */
   idBytes = 0
   /** The publishes of other nodes that the queue has accepted, and that may be resent. */
@@ -175,8 +175,8 @@ export class QueueNotes implements TurnMember {
   }
 
   /** Logs the changed producers at the end of the turn, so that their notes follow their messages. */
-  mark(): void {
-    if (!this.marked && this.#isLogged) this.#dependencies.turn.queueDirty(this)
+  scheduleFlush(): void {
+    if (!this.isFlushScheduled && this.#isLogged) this.#dependencies.turn.queueDirty(this)
   }
 
   flush(): void {

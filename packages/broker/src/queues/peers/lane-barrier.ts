@@ -49,5 +49,5 @@ export function awaitLanes(dependencies: BarrierDependencies, nodes: readonly No
     for (const { lane, client } of peers) resendBuffers.afterPublishesTo(lane.peer, () => client.barrier(answered))
   }
   // BARRIER-1. The streams have asked for the end of the turn earlier, so they send their open batches first.
-  turn.queueDirty({ marked: false, flush: sendBarriers })
+  turn.queueDirty({ isFlushScheduled: false, flush: sendBarriers })
 }

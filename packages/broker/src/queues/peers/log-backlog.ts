@@ -56,5 +56,5 @@ function report(lane: MirrorLane, hasBacklog: boolean): void {
   writer.begin(KIND_LOG_BACKLOG, 1)
   writer.buffer[writer.offset] = Number(hasBacklog)
   writer.end()
-  lane.mark()
+  lane.scheduleFlush()
 }

@@ -97,14 +97,14 @@ export interface StandbyRecords extends Omit<MirrorRecords, keyof LocatesReplica
 }
 
 export class PeerConnection implements PeerLaneListener, TurnMember {
-  marked = false
+  isFlushScheduled = false
   /** Whether the peer has reported that its log is behind (LOGBACKLOG-1). */
   hasLogBacklog = false
   readonly lane: PeerLane
   readonly client: PeerClient
   readonly #options: PeerConnectionOptions
   readonly #clock: LaneClock
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   readonly #replaySender: ReplaySender
   readonly #replayReceiver: ReplayReceiver
   #server: PeerServer | undefined = undefined
@@ -112,14 +112,14 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options
-    this.#mark = () => options.turn.linkDirty(this)
+    this.#scheduleFlush = () => options.turn.linkDirty(this)
     const { peer, lanes, buffers, lineage, random, timers, log, clock } = options
     const { scheduler } = options.turn
     this.lane = new PeerLane({ peer, lanes, buffers, lineage, random, timers, scheduler, log, listener: this })
     this.#clock = new LaneClock(clock, options.turn, options.publisher.time)
     this.lane.writer.clock = this.#clock
     const afterPublishes = options.resendBuffers.afterPublishes.bind(options.resendBuffers)
-    const replay = { ...options, lane: this.lane, mark: this.#mark }
+    const replay = { ...options, lane: this.lane, scheduleFlush: this.#scheduleFlush }
     this.#replaySender = new ReplaySender(
       { ...replay, track: (tracker, seqNo) => this.client.track(tracker, seqNo) },
       options.resendBuffers.slabs,
@@ -138,7 +138,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       marksExplicitRequeues: () => this.#has('marksExplicitRequeues'),
       isPeerStalled: () => options.metadata.isStalled(peer),
       afterPublishes,
-      mark: this.#mark,
+      scheduleFlush: this.#scheduleFlush,
       lastId: options.lastPeerId,
     })
   }
@@ -152,10 +152,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   get waitingBytes(): number {
     return this.lane.waitingBytes
   }
-  mark(): void {
-    this.#mark()
+  scheduleFlush(): void {
+    this.#scheduleFlush()
   }
-  markLater(): void {
+  scheduleFlushLater(): void {
     this.#options.turn.linkLater(this)
   }
 
@@ -167,8 +167,21 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   opened(): void {
     const { served, publisher, changed, log, refusals } = this.#options
     const failureFormat: FailureFormat = (capability) => this.#has(capability)
-    this.#server = new PeerServer({ lane: this.lane, served, publisher, mark: this.#mark, failureFormat, refusals })
-    this.#produced = new ProducedQueues({ lane: this.lane, served, publisher, mark: this.#mark, failureFormat })
+    this.#server = new PeerServer({
+      lane: this.lane,
+      served,
+      publisher,
+      scheduleFlush: this.#scheduleFlush,
+      failureFormat,
+      refusals,
+    })
+    this.#produced = new ProducedQueues({
+      lane: this.lane,
+      served,
+      publisher,
+      scheduleFlush: this.#scheduleFlush,
+      failureFormat,
+    })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     this.#replaySender.opened()
     changed()

@@ -93,7 +93,7 @@ test('every user of a lane learns that it has opened, is writable, and has close
 test('a record that no client waits for is sent after a short delay', () => {
   const { links, sent } = connected()
   writeMirrorNumbers(links.get(B).writer, KIND_MIRROR_WAKE, { uid: 7, epoch: 2 })
-  links.get(B).markLater()
+  links.get(B).scheduleFlushLater()
 
   expect(sent()).toHaveLength(1)
 })

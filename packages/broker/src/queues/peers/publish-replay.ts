@@ -46,7 +46,7 @@ interface ReplayOptions {
   readonly metadata: Pick<MetadataAccess, 'current'>
   readonly lane: PeerLane
   /** Schedules the lane's flush for the end of the turn. */
-  readonly mark: () => void
+  readonly scheduleFlush: () => void
 }
 
 interface SenderOptions extends ReplayOptions {
@@ -165,7 +165,7 @@ export class ReplaySender implements ConfirmParts {
       writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, copies.found)
       at += 1 + count
     }
-    this.#options.mark()
+    this.#options.scheduleFlush()
   }
 
   /** Releases the copies up to this number, except as in REPLAY-4. */
@@ -288,13 +288,13 @@ export class ReplayReceiver {
   }
 
   report(): void {
-    const { lane, mark } = this.#options
+    const { lane, scheduleFlush } = this.#options
     if (this.#unreportedCount === 0 || !lane.isOpen) return
     this.#unreportedBytes = 0
     this.#unreportedCount = 0
     lane.writer.begin(KIND_RECEIVED, RECEIVED_BYTES)
     writeU64(lane.writer.buffer, lane.writer.offset, this.#next - 1)
     lane.writer.end()
-    mark()
+    scheduleFlush()
   }
 }

@@ -33,7 +33,7 @@ function fieldsOf({ body }: WireRecord) {
 
 function connection(peer: string) {
   const lane = Object.assign(new RecordedLane(), { peer })
-  return { lane, client: { gate: new FlowGate(), sessionCount: 0 }, mark: lane.mark }
+  return { lane, client: { gate: new FlowGate(), sessionCount: 0 }, scheduleFlush: lane.scheduleFlush }
 }
 
 /** The buffer on `a` of a queue that `b` leads in epoch 3. The publish with the number N has the content `mN`. */

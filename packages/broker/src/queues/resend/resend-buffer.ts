@@ -491,7 +491,7 @@ export class ResendBuffer implements GateWaiter {
       )
       lane.writer.endWithMessage(found, at)
       if (client.isStoppedByPeer) client.bytesSinceStop += found.recordBytes
-      peer.mark()
+      peer.scheduleFlush()
     }
   }
 

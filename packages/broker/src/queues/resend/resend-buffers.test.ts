@@ -57,7 +57,7 @@ function open({ isConnected = true, isCongested = false } = {}) {
   const timers = new ManualTime()
   const account = new NodeMemory(timers).open()
   const lane = Object.assign(new RecordedLane(), { peer: B, isCongested })
-  const peer = { lane, client: { gate: new FlowGate(), sessionCount: 0 }, mark: lane.mark }
+  const peer = { lane, client: { gate: new FlowGate(), sessionCount: 0 }, scheduleFlush: lane.scheduleFlush }
   const all = new ResendBuffers({
     refusals: new RefusalRecorder(),
     nodeId: A,

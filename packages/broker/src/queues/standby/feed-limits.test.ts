@@ -148,7 +148,7 @@ describe('the work of a catch-up', () => {
       lastIndex: 200,
       positionOf: (index) => index,
       transientPositionOf() {},
-      pump: { mark: vi.fn() },
+      pump: { scheduleFlush: vi.fn() },
       notes: { size: returnsCount, entries: () => notes(returnsCount).values(), all: () => notes(100) },
     }
     return { catchUp: new CatchUp({ record: QUEUE, handle: { queue } }, 1, 0, host), host, lane, queue }
@@ -161,7 +161,7 @@ describe('the work of a catch-up', () => {
     const { catchUp, host, lane } = catchingUp(returnsCount)
     let bytes = 0
     while (catchUp.phase === 'opening') bytes += catchUp.open(lane)
-    lane.mark()
+    lane.scheduleFlush()
     const sent = lane.sent()
 
     expect(sent).toHaveLength(recordCount)
@@ -184,7 +184,7 @@ describe('the work of a catch-up', () => {
     host.copiesAll = true
     catchUp.open(lane)
 
-    expect(queue.pump.mark).toHaveBeenCalled()
+    expect(queue.pump.scheduleFlush).toHaveBeenCalled()
   })
 })
 

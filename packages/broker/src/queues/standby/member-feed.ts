@@ -70,7 +70,7 @@ interface UnansweredMark {
 }
 
 export class MemberFeed implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   readonly #host: FeedHost
   readonly #member: NodeId
   readonly #queues: FedQueues
@@ -124,7 +124,7 @@ export class MemberFeed implements TurnMember {
     if (lane === undefined) return
 
     writeMirrorMessage(lane.writer, record, index, 0, source, start, end)
-    lane.markLater()
+    lane.scheduleFlushLater()
     this.#liveBytes += end - start
     this.#largestBytes = Math.max(this.#largestBytes, end - start)
     this.#host.scheduler.charge(WORK.record + copyUnits(end - start))
@@ -136,7 +136,7 @@ export class MemberFeed implements TurnMember {
     if (lane === undefined) return
 
     writeMirrorNote(lane.writer, record, note, 0 as LogIndex)
-    lane.markLater()
+    lane.scheduleFlushLater()
   }
 
   /** Hot. The message has left the queue. The standby defers settlements anyway, so they are sent in large batches. */
@@ -158,7 +158,7 @@ export class MemberFeed implements TurnMember {
     if (lane === undefined) return
 
     new CatchUp({ record, handle: undefined }, NO_SESSION, 0, this.#host).open(lane)
-    lane.markLater()
+    lane.scheduleFlushLater()
   }
 
   /** QUEUEFEED-3. The queue needs a new session. `lackedBytes` is added to the estimate of what its replica lacks. */
@@ -292,7 +292,7 @@ export class MemberFeed implements TurnMember {
     }
 
     if (this.#bulkBytes > bytesBefore) this.#writeMark(lane, NO_ROUND, undefined)
-    lane.markLater()
+    lane.scheduleFlushLater()
     if (hasMore) this.#continueSoon()
   }
 
@@ -331,7 +331,7 @@ export class MemberFeed implements TurnMember {
       const lane = this.#queues.has(record.uid) ? this.#laneFor(record.uid, 0) : undefined
       if (lane === undefined) continue
       writeMirrorRuns(lane.writer, KIND_MIRROR_SETTLE, record, ranges)
-      lane.markLater()
+      lane.scheduleFlushLater()
     }
     this.#settled.clear()
     this.#settledCount = 0
@@ -345,7 +345,7 @@ export class MemberFeed implements TurnMember {
 
     const appliedIndex = isOfRound ? this.#host.appliedIndex() : 0
     writeMark(lane.writer, { ...mark, id, appliedIndex, wallMs: this.#host.clock.wallMs() })
-    lane.mark()
+    lane.scheduleFlush()
   }
 
   #continueSoon(): void {

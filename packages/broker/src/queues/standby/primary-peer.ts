@@ -109,7 +109,7 @@ export class PrimaryPeer {
 
       lack.hasAsked = true
       writeMirrorNumbers(this.lane.writer, KIND_MIRROR_WAKE, record)
-      this.lane.mark()
+      this.lane.scheduleFlush()
     }
   }
 
@@ -142,7 +142,7 @@ export class PrimaryPeer {
 
       this.#marks.shift()
       writeMarkAnswer(this.lane.writer, { id: mark.id, lackingCount: mark.lackingCount, acceptsMessages })
-      this.lane.mark()
+      this.lane.scheduleFlush()
     }
   }
 }

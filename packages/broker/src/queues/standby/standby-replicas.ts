@@ -261,7 +261,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
     const expectsAnswer = opened.session > 0
     if (expectsAnswer) writeMirrorRuns(peer.lane.writer, KIND_MIRROR_HAVE, record, have, opened.session)
-    peer.lane.mark()
+    peer.lane.scheduleFlush()
     if (!copy.isFilling) this.#sleepIfSmall(copy) // STANDBYCOPY-4: a start compares all queues within seconds.
   }
 

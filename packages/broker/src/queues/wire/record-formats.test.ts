@@ -24,7 +24,7 @@ const input = (...fields) => placed(record(0, ...fields))
 
 function written(write) {
   const lane = new RecordedLane()
-  lane.mark()
+  lane.scheduleFlush()
   return lane.sent(() => write(lane.writer))
 }
 

@@ -57,7 +57,7 @@ test('the record of a forwarded message has its former index in front of the mes
   const at = writeProduce(lane.writer, UID, 3, 4, 5, 2, PRODUCE_HAD, 77, 1)
   lane.writer.buffer[at] = 9
   lane.writer.end()
-  lane.mark()
+  lane.scheduleFlush()
   expect(lane.sent()).toEqual([
     recordOf(KIND_PRODUCE, u64(UID), u32(3), u32(4), u64(5), u32(2), u8(PRODUCE_HAD), u64(77), u8(9)),
   ])
@@ -73,7 +73,7 @@ test.each([
   const ranges = new SettleRanges()
   for (const [sequence] of all) ranges.add(sequence)
   writeProduced(ranges, { uid: UID, epoch: 9 }, true, lane.writer)
-  lane.mark()
+  lane.scheduleFlush()
   const expected = sizes.map((size) =>
     recordOf(KIND_PRODUCED, u64(UID), u32(9), u8(1), rangesOf(...all.splice(0, size))),
   )

@@ -36,7 +36,7 @@ interface MovingQueue {
     pull(index: LogIndex): boolean
     settle(index: LogIndex, outcome: 'ack' | 'return', nowMs: number): boolean
   }
-  readonly pump: { markIfBusy(): void }
+  readonly pump: { scheduleFlushIfBusy(): void }
   peek(): MessagePeek
 }
 
@@ -117,7 +117,8 @@ export class MessageMover {
   #moveOne({ index, isCopy, targetOf, answered = () => {}, done }: MoveRequest): void {
     const end = (outcome: MoveOutcome): void => {
       const queue = this.#queue.awake()
-      if (!isCopy && queue.machine.settle(index, outcome === 'moved' ? 'ack' : 'return', 0)) queue.pump.markIfBusy()
+      if (!isCopy && queue.machine.settle(index, outcome === 'moved' ? 'ack' : 'return', 0))
+        queue.pump.scheduleFlushIfBusy()
       done(outcome)
     }
     if (this.#queue.isConcealed(index)) {
@@ -138,7 +139,7 @@ export class MessageMover {
         else if (target === undefined) done('skipped')
         else if (!isCopy && !queue.machine.pull(index)) done('absent')
         else if (target === 'nowhere') {
-          if (queue.machine.settle(index, 'ack', 0)) queue.pump.markIfBusy()
+          if (queue.machine.settle(index, 'ack', 0)) queue.pump.scheduleFlushIfBusy()
           done('moved')
         } else
           this.#copyInSteps(message, undefined, (copied, body) => {

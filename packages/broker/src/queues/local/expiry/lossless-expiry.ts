@@ -53,7 +53,7 @@ const CHECK_STEPS_MAX = 30
 interface ExpiringQueue {
   readonly record: QueueRecord
   readonly machine: QueueMachine<LocalRequest>
-  readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'mark' | 'recallExpired' | 'sliced' | 'isStopped'>
+  readonly pump: Pick<QueuePump, 'blockedDeadLetterCount' | 'scheduleFlush' | 'recallExpired' | 'sliced' | 'isStopped'>
   readonly consumerRegistry: { readonly userCount: number }
   readonly isClosed: boolean
   readonly hasCommits: boolean
@@ -180,7 +180,7 @@ export class LosslessExpiry {
         assert(machine.endings.isDeadLettering, 'EXPIRY-1: the expired messages stay until their targets have them')
         machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
         this.#hasBatch = true
-        pump.mark()
+        pump.scheduleFlush()
         if (maySeal && this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
         this.#times.setLease(record.uid, STEP_MS)
         break
@@ -269,5 +269,5 @@ export class LosslessExpiry {
 function resumeDeliveries({ pump, isClosed }: ExpiringQueue): void {
   if (isClosed || pump.isStopped) return
   pump.sliced.unblock()
-  pump.mark()
+  pump.scheduleFlush()
 }

@@ -10,7 +10,7 @@ export class ContentFetcher {
   readonly #machine: QueueMachine<LocalRequest>
   readonly #messageLog: MessageLog
   /** Schedules the queue's pump after a read. */
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   #isFetching = false
   #isFetchingForSelector = false
   #waiting: (() => void)[] = []
@@ -19,10 +19,10 @@ export class ContentFetcher {
   /** The next read-ahead starts when this many messages have been delivered. */
   #aheadAt = 1
 
-  constructor(machine: QueueMachine<LocalRequest>, messageLog: MessageLog, mark: () => void) {
+  constructor(machine: QueueMachine<LocalRequest>, messageLog: MessageLog, scheduleFlush: () => void) {
     this.#machine = machine
     this.#messageLog = messageLog
-    this.#mark = mark
+    this.#scheduleFlush = scheduleFlush
   }
 
   /** Whether consumers have credit for a message that is paged out. */
@@ -82,14 +82,14 @@ export class ContentFetcher {
     const readsBefore = paging.readCount
     this.#messageLog.fetch(position, () => {
       this.#isFetchingForSelector = false
-      this.#mark()
+      this.#scheduleFlush()
     })
     this.#machine.counts.diskReads += paging.readCount - readsBefore
   }
 
   readonly #arrived = (): void => {
     this.#isFetching = false
-    this.#mark()
+    this.#scheduleFlush()
     this.close()
   }
 }

@@ -61,7 +61,7 @@ export interface NotedDependencies {
 
 interface NotedPump {
   readonly contents: { readonly waitingCount: number }
-  mark(): void
+  scheduleFlush(): void
   writeSettlements(): void
 }
 
@@ -224,7 +224,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#restoredBatches -= 1
     if (this.#isClosed) return
     this.update()
-    this.#pump.mark()
+    this.#pump.scheduleFlush()
   }
 
   /** DELIVERY-8. The messages from `index` on wait for the release, or for a watermark that is written after this call. */
@@ -249,7 +249,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#commits -= 1
     if (this.#isClosed) return
     this.update()
-    if (this.#machine.canPump) this.#pump.mark()
+    if (this.#machine.canPump) this.#pump.scheduleFlush()
   }
 
   /** Called after the queue has delivered what it may. Returns true if more may be delivered now. */
@@ -337,7 +337,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#mirrorsWatermark = 'current'
     this.#areWaitersDue = true
     this.#dependencies.turn.scheduler.beginStep() // One sync completes the watermarks of many queues.
-    this.#pump.mark()
+    this.#pump.scheduleFlush()
   }
 
   /** A part fails only when the queue closes, and `close` answers the waiters. */

@@ -36,7 +36,7 @@ class WatermarkedQueue {
   readonly awaited = { log: [] as (() => void)[], known: [] as (() => void)[], safe: [] as (() => void)[] }
   readonly queue
   readonly notes: DeliveryNotes
-  isMarked = false
+  isFlushScheduled = false
 
   constructor(changes: RecordChanges = {}) {
     const record = recordWith(changes)
@@ -57,8 +57,8 @@ class WatermarkedQueue {
     }
     const pump = {
       contents: this.contents,
-      mark: () => {
-        this.isMarked = true
+      scheduleFlush: () => {
+        this.isFlushScheduled = true
       },
       writeSettlements: () => this.written.push('settlements'),
     }
@@ -84,7 +84,7 @@ class WatermarkedQueue {
 
   pump(): this {
     do {
-      this.isMarked = false
+      this.isFlushScheduled = false
       this.machine.pump(Number.POSITIVE_INFINITY, this.time.nowMs())
     } while (this.notes.pumped(this.time.nowMs()))
     return this
@@ -101,9 +101,9 @@ class WatermarkedQueue {
     return this.pump()
   }
 
-  /** Pumps only if the pump was marked, as a turn does. */
+  /** Pumps only if the pump's flush was scheduled, as a turn does. */
   turn(): this {
-    return this.isMarked ? this.pump() : this
+    return this.isFlushScheduled ? this.pump() : this
   }
 
   answer(from: keyof WatermarkedQueue['awaited']): this {
@@ -586,5 +586,5 @@ test('a closed queue calls its waiters, and then neither writes nor pumps', () =
   for (const hold of holds) hold.release()
   queue.notes.resetToExact()
   queue.time.advance(50)
-  expect([queue.written, queue.isMarked, queue.time.pendingTimers]).toEqual([['1 ', '1 0:2'], false, 0])
+  expect([queue.written, queue.isFlushScheduled, queue.time.pendingTimers]).toEqual([['1 ', '1 0:2'], false, 0])
 })

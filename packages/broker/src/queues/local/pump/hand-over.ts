@@ -55,7 +55,7 @@ export function prepareHandOver(
   const resume = (): void => {
     if (state !== 'resumed' && !isOver()) {
       pump.sliced.unblock()
-      pump.mark()
+      pump.scheduleFlush()
     }
     state = 'resumed'
   }

@@ -1,5 +1,5 @@
 /**
- * Decides when a local queue does its work. Input only marks the queue. At the end of the turn, or of a later one on a
+ * Decides when a local queue does its work. Input only schedules the queue's flush. At the end of the turn, or of a later one on a
  * busy node, `flush` delivers messages, publishes dead letters, and writes the settlements to the log and the mirrors,
  * in this order.
  *
@@ -35,7 +35,7 @@ export interface PumpDependencies extends NotedDependencies {
 }
 
 export class QueuePump implements TurnMember {
-  marked = false
+  isFlushScheduled = false
   readonly notes: DeliveryNotes
   readonly contents: ContentFetcher
   readonly sliced: SlicedWork
@@ -56,7 +56,7 @@ export class QueuePump implements TurnMember {
     this.#machine = host.machine
     this.#host = host
     this.#dependencies = dependencies
-    this.contents = new ContentFetcher(host.machine, dependencies.messageLog, () => this.mark())
+    this.contents = new ContentFetcher(host.machine, dependencies.messageLog, () => this.scheduleFlush())
     this.sliced = new SlicedWork(host.machine, dependencies.clock)
     this.notes = new DeliveryNotes(queue, this, dependencies)
   }
@@ -84,7 +84,8 @@ export class QueuePump implements TurnMember {
   /** The queue has no work that is due, under way or waiting for the disk. */
   get isAtRest(): boolean {
     const host = this.#host
-    const hasWork = this.marked || this.sliced.isUnderWay || this.#machine.isOverfull || this.isRestoringDeadLetters
+    const hasWork =
+      this.isFlushScheduled || this.sliced.isUnderWay || this.#machine.isOverfull || this.isRestoringDeadLetters
     const hasUnwritten = !host.settled.isEmpty || host.hasStaleNotes
     const hasWaiters = this.#drains !== undefined || this.contents.waitingCount > 0
     const isRefilling = this.#machine.rate?.isFull(this.#dependencies.clock.nowMs()) === false // RATE-4
@@ -92,8 +93,8 @@ export class QueuePump implements TurnMember {
   }
 
   /** Hot. Schedules `flush` if the queue has something to do. */
-  markIfBusy(): void {
-    if (this.marked) return
+  scheduleFlushIfBusy(): void {
+    if (this.isFlushScheduled) return
     const machine = this.#machine
     const isPumpDue = machine.canPump || machine.isOverfull || machine.nextDeadlineMs < this.#wakesAtMs
     if (
@@ -103,11 +104,11 @@ export class QueuePump implements TurnMember {
       this.#host.hasStaleNotes ||
       machine.endings.waitingCount > 0
     )
-      this.mark()
+      this.scheduleFlush()
   }
 
-  mark(): void {
-    if (!this.marked) this.#dependencies.turn.deliveriesDue(this, this.#queue.record.vhost)
+  scheduleFlush(): void {
+    if (!this.isFlushScheduled) this.#dependencies.turn.deliveriesDue(this, this.#queue.record.vhost)
   }
 
   /** Consumers have credit for messages that wait for the delivery watermark. */
@@ -149,10 +150,10 @@ export class QueuePump implements TurnMember {
       if (this.#host.end !== undefined || this.#isStopped) return undefined
       if (slice(left)) return left
       this.sliced.unblock()
-      this.mark()
+      this.scheduleFlush()
       return undefined
     }
-    turn.deliveriesDue({ marked: false, flush: () => turn.inSlices(step) }, this.#queue.record.vhost)
+    turn.deliveriesDue({ isFlushScheduled: false, flush: () => turn.inSlices(step) }, this.#queue.record.vhost)
   }
 
   /** Replays one slice. Returns true if more remain. */
@@ -176,7 +177,7 @@ export class QueuePump implements TurnMember {
     )
     if (this.#machine.stored.unloaded !== undefined) this.#continueLoading()
     this.notes.reordered()
-    this.mark()
+    this.scheduleFlush()
   }
 
   /** Makes the deliveries that are possible now, without waiting for the end of the turn. */
@@ -188,12 +189,12 @@ export class QueuePump implements TurnMember {
     this.#host.beginSlice(IMMEDIATE_UNITS_MAX)
     do {
       if (!this.sliced.pumpAll(nowMs)) {
-        this.mark()
+        this.scheduleFlush()
         return
       }
     } while (this.notes.pumped(nowMs))
     this.contents.pumped()
-    this.markIfBusy()
+    this.scheduleFlushIfBusy()
   }
 
   /** Calls `act` once consumers have received what they can take, so that it sees the queue as they leave it. */
@@ -233,7 +234,7 @@ export class QueuePump implements TurnMember {
         this.#awaitSearch(consumer, act)
       else this.afterDeliveriesTo(consumer, act)
     }
-    if (this.#machine.selective?.isUnfinished === true) this.mark()
+    if (this.#machine.selective?.isUnfinished === true) this.scheduleFlush()
   }
 
   #awaitSearch(consumer: QueueConsumer<LocalRequest>, act: () => void): void {
@@ -259,7 +260,7 @@ export class QueuePump implements TurnMember {
     if (this.sliced.hasMore) this.#stepSlicedWork()
     const isDelivering = this.#host.end === undefined && !this.sliced.isUnderWay
     const hasMore = this.sliced.hasMore || (isDelivering && machine.pump(PUMP_BUDGET, nowMs))
-    if (isDelivering && !hasMore && this.notes.pumped(nowMs)) this.mark()
+    if (isDelivering && !hasMore && this.notes.pumped(nowMs)) this.scheduleFlush()
     if (isDelivering) this.contents.pumped()
     if (isDelivering && machine.selective !== undefined) this.#continueSearches()
     if (machine.endings.waitingCount > 0 || this.blockedDeadLetterCount > 0) this.#writeDeadLetters()
@@ -273,7 +274,7 @@ export class QueuePump implements TurnMember {
       this.#dependencies.times.setDeadline(this.#queue.uid, this.#wakesAtMs)
     }
     if (isDelivering && machine.isInterrupted) turn.deliveriesInterrupted(this, this.#queue.record.vhost)
-    else if (hasMore) this.mark()
+    else if (hasMore) this.scheduleFlush()
   }
 
   #stepSlicedWork(): void {
@@ -292,7 +293,7 @@ export class QueuePump implements TurnMember {
   /** A message may have expired, or its retry delay may have ended. */
   deadlineCame(): void {
     this.#wakesAtMs = Number.POSITIVE_INFINITY
-    this.mark()
+    this.scheduleFlush()
   }
 
   /** The application stops. Messages that are still in the queue are left to its next leader. */
@@ -315,7 +316,7 @@ export class QueuePump implements TurnMember {
       // The messages that have been restored are still dead-lettered, and the others are deleted with the queue.
       this.#deadLetterNotes = undefined
       this.#machine.endings.finishRestoring()
-      this.mark()
+      this.scheduleFlush()
     }
     if (end === 'moved') releaseInSlices(this.#queue.uid, this.#host.takeAll(), messageLog, turn)
     if (end === 'deleted') turn.inSlices((left) => (this.#machine.clear(left) ? left : undefined))

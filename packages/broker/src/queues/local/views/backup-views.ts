@@ -158,7 +158,7 @@ export class RestoreSink {
       const reason = ending === 'unknown' ? this.#likelyEnding(index, returns) : ending
       if (machine.stored.takeOut(index))
         machine.endings.end(index, machine.stored.foundPosition, machine.stored.foundMeta, reason)
-      queue.pump.mark()
+      queue.pump.scheduleFlush()
     } else if (delayMs > 0) machine.restoreDelay(index, clock.nowMs() + delayMs, delay?.group ?? 0)
   }
 

@@ -27,7 +27,7 @@ export function noteInOrder(queue: LocalQueue, [key, text]: Note): void {
 }
 
 export function flushSoon(queue: LocalQueue): void {
-  queue.pump.mark()
+  queue.pump.scheduleFlush()
 }
 
 export function remembersIds(queue: LocalQueue): boolean {
@@ -59,7 +59,7 @@ export class ClaimsView {
     return {
       release: () => {
         pump.sliced.unblock()
-        pump.mark()
+        pump.scheduleFlush()
       },
     }
   }
@@ -96,7 +96,7 @@ export function isUnacked(queue: LocalQueue, index: LogIndex): boolean {
 /** Drops a message whose content cannot be read. Returns false while a client holds it. */
 export function loseMessage(queue: LocalQueue, index: LogIndex): boolean {
   if (queue.isClosed || !queue.machine.lose(index)) return false
-  queue.pump.mark()
+  queue.pump.scheduleFlush()
   return true
 }
 

@@ -70,7 +70,7 @@ export class ReplicaProducers {
     this.#nextProducer = NO_PRODUCER
     this.#notes.producers.withNumber(producer)?.take(this.#nextSequence, isLogged)
     this.#leaderTable?.withNumber(producer)?.take(this.#nextSequence, isLogged)
-    this.#notes.mark()
+    this.#notes.scheduleFlush()
     return true
   }
 

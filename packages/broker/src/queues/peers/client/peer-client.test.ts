@@ -51,7 +51,7 @@ function open() {
     log,
     replicas: { messageLog: { buffers: new BufferPool() } },
     afterPublishes: (_uid, action) => (resend.actions === undefined ? action() : resend.actions.push(action)),
-    mark: lane.mark,
+    scheduleFlush: lane.scheduleFlush,
   })
   const note = (event: string) => () => void events.push(event)
   const receive = (received: WireRecord) => client.record(received.kind, ...placed(received), false)

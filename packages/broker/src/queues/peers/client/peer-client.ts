@@ -113,7 +113,7 @@ interface PeerClientOptions {
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
   /** Schedules `flush` for the end of the turn. */
-  readonly mark: () => void
+  readonly scheduleFlush: () => void
   /** The ids of consumers and requests begin after this one. */
   readonly lastId?: number | undefined
 }
@@ -126,7 +126,7 @@ export class PeerClient implements ConsumerPeer {
   readonly copies = new BodyCopies()
   readonly #lane: PeerLane
   readonly #replay: PeerClientOptions['replay']
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   readonly replicas: LocatesReplicated
   readonly clock: Clock
   readonly canRewind: () => boolean
@@ -153,7 +153,7 @@ export class PeerClient implements ConsumerPeer {
   constructor(options: PeerClientOptions) {
     this.#lane = options.lane
     this.#replay = options.replay
-    this.#mark = options.mark
+    this.#scheduleFlush = options.scheduleFlush
     this.replicas = options.replicas
     this.clock = options.clock
     this.canRewind = options.canRewind
@@ -219,7 +219,7 @@ export class PeerClient implements ConsumerPeer {
       const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
       writePublish(this.#lane.writer, KIND_PUBLISH, sequence, this.#targets, count, message)
     }
-    this.#mark()
+    this.#scheduleFlush()
     if (this.#lane.isCongested) this.gate.shut()
   }
 
@@ -264,7 +264,7 @@ export class PeerClient implements ConsumerPeer {
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
     if (!this.#lane.isOpen) return // PEERCLIENT-3
     const sent = isRequeue(outcome) && !this.#marksExplicitRequeues() ? requeueKindOf(outcome) : outcome
-    if (this.#settles.add(settles, index, sent)) this.#mark()
+    if (this.#settles.add(settles, index, sent)) this.#scheduleFlush()
   }
 
   consume(uid: QueueUid, options: ConsumeOptions, done: ConsumeDone): void {
@@ -349,14 +349,14 @@ export class PeerClient implements ConsumerPeer {
     front.buffer.copy(writer.buffer, writer.offset, 0, front.length)
     writer.buffer.write(text, writer.offset + front.length)
     writer.end()
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   wakeLater(consumer: RemoteConsumer): void {
     if (consumer.isListed) return
     consumer.isListed = true
     this.#toWake.push(consumer)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   sendCredit(consumerId: number, messages: number, bytes: number, windowBytes?: number): void {
@@ -368,7 +368,7 @@ export class PeerClient implements ConsumerPeer {
     writeU32(writer.buffer, writer.offset + 8, bytes)
     if (windowBytes !== undefined) writeU32(writer.buffer, writer.offset + CREDIT_RECORD_BYTES, windowBytes)
     writer.end()
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   withdrawCredit(consumer: RemoteConsumer, messages: number, done: () => void): void {
@@ -542,7 +542,7 @@ export class PeerClient implements ConsumerPeer {
 
   #send(kind: number): void {
     writeRecord(kind, this.#body, this.#lane.writer)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   /** Writes the collected settlements now, so that the leader applies them separately from later ones. */

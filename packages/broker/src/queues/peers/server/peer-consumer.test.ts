@@ -28,7 +28,7 @@ function subscribe(fields = {}) {
     lane,
     unacked,
     excess,
-    mark: lane.mark,
+    scheduleFlush: lane.scheduleFlush,
   })
   consumer.handle = { creditAvailable() {}, afterDeliveries: (done) => done() }
   const deliverFromReplica = (bytes) => consumer.deliver(5, false, CONTENT, 0, bytes, true)

@@ -48,7 +48,7 @@ interface PeerConsumerOptions {
   readonly lane: PeerLane
   readonly unacked: UnackedMessages
   readonly excess: WindowExcess
-  readonly mark: () => void
+  readonly scheduleFlush: () => void
   readonly onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
 }
 
@@ -61,7 +61,7 @@ export class PeerConsumer implements ConsumerSink {
   handle: LocalConsumer | undefined = undefined
   readonly #lane: PeerLane
   readonly #excess: WindowExcess
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
   readonly #readsTtl: boolean
   readonly #readsFailures: boolean
@@ -91,7 +91,7 @@ export class PeerConsumer implements ConsumerSink {
     this.#readsFailures = record.readsFailures === true
     this.#lane = options.lane
     this.#excess = options.excess
-    this.#mark = options.mark
+    this.#scheduleFlush = options.scheduleFlush
     this.#onCancelled = options.onCancelled
   }
 
@@ -158,7 +158,7 @@ export class PeerConsumer implements ConsumerSink {
       front?.copy(writer.buffer, at + headerBytes)
       writer.endWithContent(source, restStart, contentEnd)
     }
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   cancelled(reason: CancelReason): void {

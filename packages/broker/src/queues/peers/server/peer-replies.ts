@@ -16,14 +16,14 @@ import type { PeerLane } from '../../wire/peer-lane.ts'
 
 export class PeerReplies {
   readonly #lane: PeerLane
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   readonly #body = new ByteWriter()
   #isClosed = false
 
-  /** `mark` schedules a flush of the lane for the end of the turn. */
-  constructor(lane: PeerLane, mark: () => void) {
+  /** `scheduleFlush` has the lane flushed at the end of the turn. */
+  constructor(lane: PeerLane, scheduleFlush: () => void) {
     this.#lane = lane
-    this.#mark = mark
+    this.#scheduleFlush = scheduleFlush
   }
 
   result<Value>(id: number, result: Result<Value, QueueError>, write: (value: Value, body: ByteWriter) => void): void {
@@ -40,7 +40,7 @@ export class PeerReplies {
     writeStatus(error, body)
     writeResult?.(body)
     writeRecord(KIND_REPLY, body, this.#lane.writer)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   /** Replies to a `basic.get`. `got` is undefined if the queue is empty. */
@@ -54,7 +54,7 @@ export class PeerReplies {
       writeStatus(error, body)
       body.u8(0)
       writeRecord(KIND_GOT_REPLY, body, this.#lane.writer)
-      this.#mark()
+      this.#scheduleFlush()
       return
     }
     const writer = this.#lane.writer
@@ -71,7 +71,7 @@ export class PeerReplies {
     writeU32(buffer, at + 22, got.remaining)
     front?.copy(buffer, at + GOT_REPLY_HEADER_BYTES)
     writer.endWithContent(source, restStart, contentEnd)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   /** The session has ended. */

@@ -37,7 +37,7 @@ test('a remote consumer whose cancel is still waiting when the session ends rece
   await cluster.quiet()
   cluster.network.break('a' as NodeId, 'b' as NodeId)
   queue.pump.sliced.unblock()
-  queue.pump.mark()
+  queue.pump.scheduleFlush()
   await cluster.quiet()
   expect(await cluster.texts(queue, 1)).toEqual(['m1'])
 })
@@ -106,7 +106,7 @@ function serve() {
     lane,
     served,
     publisher,
-    mark: lane.mark,
+    scheduleFlush: lane.scheduleFlush,
     failureFormat: () => false,
   })
   const receive = (received: WireRecord) => server.record(received.kind, ...placed(received))
@@ -326,7 +326,7 @@ describe('the end of the session', () => {
     complete(ok(0))
     sink.cancelled('leaderDown')
     server.gateOpened()
-    lane.mark() // The next session flushes the lane.
+    lane.scheduleFlush() // The next session flushes the lane.
     expect([lane.sent(), queue.isWanted()]).toEqual([[], false])
   })
 

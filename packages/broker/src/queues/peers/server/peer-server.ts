@@ -112,7 +112,7 @@ interface PeerServerOptions {
   readonly served: ServedQueues
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
-  readonly mark: () => void
+  readonly scheduleFlush: () => void
   readonly failureFormat: FailureFormat
   readonly refusals: Refusals
 }
@@ -121,7 +121,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #lane: PeerLane
   readonly #served: ServedQueues
   readonly #publisher: LocalPublisher
-  readonly #mark: () => void
+  readonly #scheduleFlush: () => void
   readonly #failureFormat: FailureFormat
   readonly #refusals: Refusals
   readonly #consumers = new Map<number, PeerConsumer>()
@@ -144,10 +144,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#lane = options.lane
     this.#served = options.served
     this.#publisher = options.publisher
-    this.#mark = options.mark
+    this.#scheduleFlush = options.scheduleFlush
     this.#failureFormat = options.failureFormat
     this.#refusals = options.refusals
-    this.#answers = new PeerReplies(options.lane, options.mark)
+    this.#answers = new PeerReplies(options.lane, options.scheduleFlush)
   }
 
   get consumerCount(): number {
@@ -179,13 +179,13 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   partDone(sequence: number): void {
     if (this.#isClosed || !this.#parts.done(sequence)) return
     this.#done.add(sequence)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   partFailed(sequence: number, failure: PartFailure): void {
     if (this.#isClosed || !this.#parts.failed(sequence)) return
     this.#refused.add(sequence, encodeFailure(failure, this.#failureFormat))
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   gateOpened(): void {
@@ -408,7 +408,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       lane: this.#lane,
       unacked: this.#unackedOf(queue),
       excess: this.#excess,
-      mark: this.#mark,
+      scheduleFlush: this.#scheduleFlush,
       onCancelled: (gone, reason) => this.#consumerCancelled(gone, reason),
     })
     const added = addPeerConsumer(queue, { ...record, sink: consumer })
@@ -454,7 +454,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     consumer.removed()
     if (!this.#consumers.delete(consumer.id) || this.#isClosed) return
     writeCancelled(this.#lane.writer, consumer.id, reason)
-    this.#mark()
+    this.#scheduleFlush()
   }
 
   #unackedOf(queue: LocalQueue): UnackedMessages {
@@ -468,6 +468,6 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     writer.begin(KIND_FLOW, 1)
     writer.buffer[writer.offset] = isStopped
     writer.end()
-    this.#mark()
+    this.#scheduleFlush()
   }
 }

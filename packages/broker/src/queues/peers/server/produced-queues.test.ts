@@ -33,7 +33,7 @@ function open(epochState = 'over', namesLimits = true) {
     lane,
     served,
     publisher,
-    mark: lane.mark,
+    scheduleFlush: lane.scheduleFlush,
     failureFormat: (capability) => namesLimits && capability === 'namesExceededLimits',
   })
   /** With `origin`, the peer forwards a message that it had as the leader of epoch 2. */

@@ -43,7 +43,7 @@ interface ProducedQueuesOptions {
   readonly served: LedQueues
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
-  readonly mark: () => void
+  readonly scheduleFlush: () => void
   readonly failureFormat: FailureFormat
 }
 
@@ -109,7 +109,7 @@ export class ProducedQueues {
 
     this.flush()
     writeDormancy({ uid, epoch: produced.epoch }, this.#options.lane.writer)
-    this.#options.mark()
+    this.#options.scheduleFlush()
   }
 
   /** The queue was deleted or has a new leader. */
@@ -172,7 +172,7 @@ export class ProducedQueues {
     if (answers.isListed) return
     answers.isListed = true
     this.#toWrite.push(answers)
-    this.#options.mark()
+    this.#options.scheduleFlush()
   }
 }
 

@@ -113,7 +113,7 @@ export class FetchClient {
     return new Promise((resolve) => {
       this.#open.set(from, open.set(queue.uid, { epoch: queue.epoch, notes: [], take, resolve }))
       writeMirrorRuns(lane.writer, KIND_STANDBY_FETCH, queue, wanted, begunIndex(metadata.current))
-      lane.mark()
+      lane.scheduleFlush()
     })
   }
 }

@@ -65,7 +65,7 @@ export class FetchServer {
 
     const header = { uid: readU64(buffer, start) as QueueUid, epoch: readU32(buffer, start + 8) as Epoch }
     const wanted = readMirrorRuns(buffer, body + 8)
-    const answer: Answer = { ...header, to: from, lane, marked: false, flush: () => this.#continue(answer) }
+    const answer: Answer = { ...header, to: from, lane, isFlushScheduled: false, flush: () => this.#continue(answer) }
     this.#answers.set(answer, wanted.size === 0 ? this.#list(answer) : this.#send(answer, wanted))
     turn.deliveriesDue(answer)
     return true
@@ -88,7 +88,7 @@ export class FetchServer {
     const step = this.#answers.get(answer)?.next()
     if (step === undefined) return
 
-    answer.lane.mark()
+    answer.lane.scheduleFlush()
     if (step.done === true) this.#answers.delete(answer)
     else if (step.value === 'slice') this.#dependencies.turn.deliveriesDue(answer)
   }
