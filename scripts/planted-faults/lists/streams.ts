@@ -400,7 +400,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/index-outlasts-truncated-chunks',
     rules: ['STREAMLOG-2'],
     file: 'packages/storage/src/streams/log/log-writer.ts',
-    original: "await directory.edit(last.fileName('index'), (file) => file.truncate(last.finalSlots * MARK_BYTES))",
+    original:
+      "await directory.edit(last.fileName('index'), (file) => file.truncate(last.finalSlots * SEEK_POINT_BYTES))",
     faulty: '',
     test: 'packages/sim/src/disk/stream-log-crash.test.ts',
   },

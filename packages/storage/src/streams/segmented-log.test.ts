@@ -16,7 +16,7 @@ test('closing waits for the running write, writes the rest without a callback, a
   expect(await isPending(closed)).toBe(true)
   proceed()
   await closed
-  expect([log.syncedIndex, syncs, stream.marks('0.index'), store.memoryBytes, disk.openFiles]).toEqual([
+  expect([log.syncedIndex, syncs, stream.points('0.index'), store.memoryBytes, disk.openFiles]).toEqual([
     3,
     0,
     [2, 3],
@@ -128,7 +128,7 @@ test('each segment gets one checkpoint, when the stream has become idle', async 
     await stream.maintain(8)
     expect(stream.disk.takeCalls(/^replace .*checkpoint/)).toEqual([`replace ${name}`])
   }
-  expect(stream.marks('8.index')).toEqual([10, 12, 14, 16])
+  expect(stream.points('8.index')).toEqual([10, 12, 14, 16])
 })
 
 test('an idle stream writes nothing after a clean restart', async () => {

@@ -217,10 +217,10 @@ export class SegmentedLog implements StreamLog {
   async markVerified(): Promise<void> {
     if (!this.isUnverified) return
     const { directory } = this.#core
-    const { markings } = directory
+    const { unverifiedCount } = directory
     const isDone = await this.#writer.jobs.complete(async () => {
       // While this job waits for disk space, a later one may give up chunks.
-      if (directory.markings === markings) await this.#writer.markVerified()
+      if (directory.unverifiedCount === unverifiedCount) await this.#writer.markVerified()
     })
     if (!isDone) return new Promise(() => undefined) // As in `#cut`.
   }

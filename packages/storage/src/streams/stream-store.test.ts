@@ -381,7 +381,7 @@ test('a log without a segment is unverified, and a verified empty log stays veri
   expect([reopened.isUnverified, reopened.endIndex, await readAll(reopened)]).toEqual([false, 0, []])
 })
 
-test('a verification that waits for disk space does not undo a later mark', async () => {
+test('a verification that waits for disk space does not undo a later markUnverified', async () => {
   const { site, log, directory } = await filled(0)
   directory.failNext = { kind: 'write', error: new DiskFullError('full') }
   const verified = log.markVerified()
@@ -393,7 +393,7 @@ test('a verification that waits for disk space does not undo a later mark', asyn
 
 test.each([
   ['an empty index', true],
-  ['an index with marks', false],
+  ['an index with seek points', false],
 ])('a missing last segment with %s counts as a torn write: %s', async (_, isOnlyCut) => {
   const { site, store, directory, fileNames } = await filled(30)
   await store.close()

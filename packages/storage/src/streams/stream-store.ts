@@ -62,7 +62,7 @@ export class StreamStore {
   }
 
   /**
-   * Returns the same log if it is already open. A new log has no file until it is marked or gets a chunk. Rejects if
+   * Returns the same log if it is already open. A new log has no file until it is marked as verified or unverified, or gets a chunk. Rejects if
    * the stream cannot be recovered, which does not affect other streams.
    */
   openLog(name: string, settings: StreamSettings): Promise<StreamLog> {

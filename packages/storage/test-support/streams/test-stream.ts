@@ -1,5 +1,5 @@
 // One stream on a recording disk, with round sizes: a chunk has 100 bytes, a segment five chunks after its header of 12
-// bytes, and the index a mark for every second chunk.
+// bytes, and the index a seek point for every second chunk.
 import { crc32 } from 'node:zlib'
 import type { TrackingEntry } from '@warren/codec'
 import { present } from '@warren/kernel'
@@ -128,8 +128,8 @@ export class TestStream {
     else this.disk.files.set(this.fullName(name), bytes)
   }
 
-  /** The indexes of the marks in an index file. */
-  marks(name: string): (number | undefined)[] {
+  /** The indexes of the seek points in an index file. */
+  points(name: string): (number | undefined)[] {
     const index = new SegmentIndex(this.bytesOf(name), crc32)
     return Array.from({ length: index.slots }, (_, slot) => index.from(slot)?.index)
   }

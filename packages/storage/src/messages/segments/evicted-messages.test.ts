@@ -1,6 +1,6 @@
 import { HEAD_ARRIVED, MESSAGE_HEAD_BYTES_MIN, NO_TTL, writeHead } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { EvictedMessages, liveMark, MARK_LIVE } from './evicted-messages.ts'
+import { EvictedMessages, liveState, STATE_LIVE } from './evicted-messages.ts'
 
 interface Facts {
   readonly offset: number
@@ -30,7 +30,7 @@ function told(messages: EvictedMessages): readonly Facts[] {
     expect(head.ttlMs).toBe(NO_TTL)
     expect(messages.recordBytesAt(i)).toBe(40 + (messages.offsetAt(i) % 100))
     const { arrivalMs, priority, flags } = head
-    return { offset: messages.offsetAt(i), isShared: messages.markAt(i) !== MARK_LIVE, flags, priority, arrivalMs }
+    return { offset: messages.offsetAt(i), isShared: messages.stateAt(i) !== STATE_LIVE, flags, priority, arrivalMs }
   })
 }
 
@@ -62,9 +62,9 @@ test.each(Object.keys(KINDS))('messages %s are what they were', (kind) => {
     expect([messages.find(offset), messages.find(offset + 50)]).toEqual([i, -1])
   expect([messages.find(50), messages.find(COUNT * 100)]).toEqual([-1, -1])
   expect(told(messages.pick([3, 77, 299]))).toEqual([all[3], all[77], all[299]])
-  messages.mark(9, 0)
-  messages.mark(10, liveMark(1))
-  expect([8, 9, 10].map((i) => messages.markAt(i) & MARK_LIVE)).toEqual([1, 0, 1])
+  messages.setState(9, 0)
+  messages.setState(10, liveState(1))
+  expect([8, 9, 10].map((i) => messages.stateAt(i) & STATE_LIVE)).toEqual([1, 0, 1])
 })
 
 function messagesWith(all: readonly { offset?: number; arrivalMs?: number; ttlMs?: number; recordBytes?: number }[]) {
@@ -113,11 +113,11 @@ test.each([[[300]], [[300, 400, 500]], [[300, 340, 500, 720, 800, 990]]])(
   },
 )
 
-test('a new mark replaces the earlier mark of a message', () => {
+test('a new state replaces the earlier state of a message', () => {
   const messages = messagesWith([{}])
 
-  messages.mark(0, liveMark(1))
-  messages.mark(0, MARK_LIVE)
+  messages.setState(0, liveState(1))
+  messages.setState(0, STATE_LIVE)
 
-  expect(messages.markAt(0)).toBe(MARK_LIVE)
+  expect(messages.stateAt(0)).toBe(STATE_LIVE)
 })

@@ -4,8 +4,8 @@
  */
 import { headArrival, headPriority, headTtlMs, NO_TTL } from '@warren/kernel'
 
-/** The lowest bit of a message's mark. The others are its references, as in `Page.referencesAt`. */
-export const MARK_LIVE = 1
+/** The lowest bit of a message's state. The others are its references, as in `Page.referencesAt`. */
+export const STATE_LIVE = 1
 const TWO_16 = 65536
 const TWO_32 = 4294967296
 
@@ -28,7 +28,7 @@ export class EvictedMessages {
   #firstOffset = 0
   #stride = 0
   /** Undefined while all messages are live and none is shared. */
-  #marks: Uint8Array | undefined = undefined
+  #states: Uint8Array | undefined = undefined
   /** A single number if all messages have the same flags. */
   #flags: Uint8Array | number
   /** Relative to `#firstArrivalMs`. */
@@ -52,7 +52,7 @@ export class EvictedMessages {
 
   /** `head` is the offset of the message head in `buffer`. */
   add(offset: number, references: number, flags: number, buffer: Buffer, head: number, recordBytes: number): void {
-    const i = this.#begin(offset, liveMark(references), recordBytes)
+    const i = this.#begin(offset, liveState(references), recordBytes)
     this.#setHead(i, headArrival(buffer, head), headTtlMs(buffer, head), headPriority(buffer, head), flags)
   }
 
@@ -72,7 +72,7 @@ export class EvictedMessages {
     const facts: HeadFacts = { arrivalMs: 0, ttlMs: NO_TTL, priority: 0, flags: 0 }
     for (const slot of slots) {
       this.read(slot, facts)
-      const i = picked.#begin(this.offsetAt(slot), this.markAt(slot), this.recordBytesAt(slot))
+      const i = picked.#begin(this.offsetAt(slot), this.stateAt(slot), this.recordBytesAt(slot))
       picked.#setHead(i, facts.arrivalMs, facts.ttlMs, facts.priority, facts.flags)
     }
     return picked.end()
@@ -102,14 +102,14 @@ export class EvictedMessages {
     return typeof this.#recordBytes === 'number' ? this.#recordBytes : (this.#recordBytes[i] as number)
   }
 
-  markAt(i: number): number {
-    return this.#marks === undefined ? MARK_LIVE : (this.#marks[i] as number)
+  stateAt(i: number): number {
+    return this.#states === undefined ? STATE_LIVE : (this.#states[i] as number)
   }
 
-  mark(i: number, mark: number): void {
-    if (mark === MARK_LIVE && this.#marks === undefined) return
-    this.#marks ??= new Uint8Array(this.size).fill(MARK_LIVE)
-    this.#marks[i] = mark
+  setState(i: number, state: number): void {
+    if (state === STATE_LIVE && this.#states === undefined) return
+    this.#states ??= new Uint8Array(this.size).fill(STATE_LIVE)
+    this.#states[i] = state
   }
 
   read(i: number, head: HeadFacts): void {
@@ -119,11 +119,11 @@ export class EvictedMessages {
     head.flags = typeof this.#flags === 'number' ? this.#flags : (this.#flags[i] as number)
   }
 
-  #begin(offset: number, mark: number, recordBytes: number): number {
+  #begin(offset: number, state: number, recordBytes: number): number {
     const i = this.#added
     this.#added += 1
     if (this.#offsets !== undefined) this.#offsets[i] = offset
-    this.mark(i, mark)
+    this.setState(i, state)
     this.#setRecordBytes(i, recordBytes)
     return i
   }
@@ -196,12 +196,12 @@ export class EvictedMessages {
   }
 }
 
-export function liveMark(references: number): number {
-  return MARK_LIVE | (references << 1)
+export function liveState(references: number): number {
+  return STATE_LIVE | (references << 1)
 }
 
-export function referencesOf(mark: number): number {
-  return mark >>> 1
+export function referencesOf(state: number): number {
+  return state >>> 1
 }
 
 function singleIfConstant<Values extends Uint8Array | Uint16Array>(values: Values | number): Values | number {

@@ -13,7 +13,7 @@ import {
   TARGET_BYTES,
 } from '../entries/entry.ts'
 import type { PageLocation } from './addresses/page-location.ts'
-import { EvictedMessages, type HeadFacts, liveMark, MARK_LIVE, referencesOf } from './evicted-messages.ts'
+import { EvictedMessages, type HeadFacts, liveState, referencesOf, STATE_LIVE } from './evicted-messages.ts'
 import type { Page } from './page.ts'
 import type { Segment } from './segment.ts'
 import type { SpillFile } from './spill-files.ts'
@@ -91,7 +91,7 @@ export class EvictedPage {
     const { segment, spill, location, used, isSingle, isSummarized } = this
     const facts = { number, segment, spill, location, used, isSingle, isSummarized, liveBytes, isDamaged: true }
     const quarantined = new EvictedPage(facts, messages.pick(slots))
-    for (const i of slots) messages.mark(i, 0)
+    for (const i of slots) messages.setState(i, 0)
     this.liveMessages -= slots.length
     this.liveBytes -= liveBytes
     return quarantined
@@ -99,7 +99,7 @@ export class EvictedPage {
 
   isLive(offset: number): boolean {
     const i = this.#messages.find(offset)
-    return i >= 0 && (this.#messages.markAt(i) & MARK_LIVE) !== 0
+    return i >= 0 && (this.#messages.stateAt(i) & STATE_LIVE) !== 0
   }
 
   /** An upper bound for the end of the message at `offset`: the next offset that was live at eviction, or `used`. */
@@ -110,16 +110,16 @@ export class EvictedPage {
 
   /** As in `Page`. */
   referencesAt(offset: number): number {
-    return referencesOf(this.#messages.markAt(this.#live(offset)))
+    return referencesOf(this.#messages.stateAt(this.#live(offset)))
   }
 
   setReferences(offset: number, references: number): void {
-    this.#messages.mark(this.#live(offset), liveMark(references))
+    this.#messages.setState(this.#live(offset), liveState(references))
   }
 
   /** Returns the estimated size of the message. */
   markDead(offset: number): number {
-    this.#messages.mark(this.#live(offset), 0)
+    this.#messages.setState(this.#live(offset), 0)
     const bytes = this.liveMessages === 1 ? this.liveBytes : Math.floor(this.liveBytes / this.liveMessages)
     this.liveMessages -= 1
     this.liveBytes -= bytes
@@ -138,14 +138,14 @@ export class EvictedPage {
   forEachLive(take: (offset: number, references: number) => void): void {
     const messages = this.#messages
     for (let i = 0; i < messages.size; i += 1) {
-      const mark = messages.markAt(i)
-      if ((mark & MARK_LIVE) !== 0) take(messages.offsetAt(i), referencesOf(mark))
+      const state = messages.stateAt(i)
+      if ((state & STATE_LIVE) !== 0) take(messages.offsetAt(i), referencesOf(state))
     }
   }
 
   #live(offset: number): number {
     const i = this.#messages.find(offset)
-    assert(i >= 0 && (this.#messages.markAt(i) & MARK_LIVE) !== 0, 'a position outlived its message')
+    assert(i >= 0 && (this.#messages.stateAt(i) & STATE_LIVE) !== 0, 'a position outlived its message')
     return i
   }
 }

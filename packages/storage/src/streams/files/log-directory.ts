@@ -1,8 +1,8 @@
 import { type Disk, type DiskFile, present } from '@warren/kernel'
 import type { SharedResources } from '../shared/shared-resources.ts'
-import { firstPast, type IsPast } from './mark.ts'
+import { firstPast, type IsPast } from './seek-point.ts'
 import { StreamSegment, segmentHeader } from './segment.ts'
-import { encodeMarks, MARK_BYTES, SegmentIndex } from './segment-index.ts'
+import { encodeSeekPoints, SEEK_POINT_BYTES, SegmentIndex } from './segment-index.ts'
 import { StreamState } from './stream-state.ts'
 
 const NO_BYTES = Buffer.alloc(0)
@@ -25,7 +25,7 @@ export class LogDirectory {
   /** Those of `UNVERIFIED_FILES` that exist. */
   unverifiedFiles = new Set<UnverifiedFile>()
   /** Increases each time the log is marked as unverified. */
-  markings = 0
+  unverifiedCount = 0
   #disk: Disk | undefined = undefined
 
   constructor(name: string, shared: SharedResources) {
@@ -46,7 +46,7 @@ export class LogDirectory {
   }
 
   async markUnverified(file: UnverifiedFile = 'unverified'): Promise<void> {
-    this.markings += 1
+    this.unverifiedCount += 1
     await this.open()
     await this.disk.replaceFile(file)
     this.unverifiedFiles.add(file)
@@ -81,9 +81,12 @@ export class LogDirectory {
   async readIndex(segment: StreamSegment): Promise<SegmentIndex> {
     const { crc32 } = this.shared
     const { finalSlots } = segment
-    const unwritten = encodeMarks(segment.unwrittenMarks, crc32)
+    const unwritten = encodeSeekPoints(segment.unwrittenPoints, crc32)
     const file = await this.#readOptional(segment.fileName('index'))
-    const written = file.subarray(0, Math.min(finalSlots, Math.floor(file.length / MARK_BYTES)) * MARK_BYTES)
+    const written = file.subarray(
+      0,
+      Math.min(finalSlots, Math.floor(file.length / SEEK_POINT_BYTES)) * SEEK_POINT_BYTES,
+    )
     const index = new SegmentIndex(unwritten.length === 0 ? written : Buffer.concat([written, unwritten]), crc32)
     const isComplete = (index.last() ?? segment.start).index === segment.end.index
     if (finalSlots === Number.POSITIVE_INFINITY && !isComplete) segment.needsIndex = true

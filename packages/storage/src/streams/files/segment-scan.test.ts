@@ -6,7 +6,7 @@ const positionOf = (index: number): number => 12 + 100 * index
 /** A chunk's header has the length of its entries at this position. The other parts of these chunks have 64 bytes. */
 const LENGTH_AT = 36
 
-/** One segment of eight chunks, with marks at the indexes 4 and 8. */
+/** One segment of eight chunks, with seek points at the indexes 4 and 8. */
 async function indexed(options = {}) {
   const stream = await TestStream.of(8, ONE_SEGMENT, { indexIntervalBytes: 400, ...options })
   await stream.maintain()
@@ -20,17 +20,21 @@ test.each([
   ['a damaged message', ({ stream }) => stream.damage(1), '0 1-2 2 3 4 5 6 7'],
   ['two damaged messages', ({ stream }) => [1, 2].map((index) => stream.damage(index)), '0 1-4 4 5 6 7'],
   ['a length that leads to no chunk', ({ setLength }) => setLength(1, 150), '0 1-4 4 5 6 7'],
-  ['a length that leads past the next mark', ({ setLength }) => setLength(1, 400), '0 1-4 4 5 6 7'],
+  ['a length that leads past the next seek point', ({ setLength }) => setLength(1, 400), '0 1-4 4 5 6 7'],
   ['a length beyond the segment', ({ setLength }) => setLength(5, 2 ** 31), '0 1 2 3 4 5-8'],
   ['a copy of an earlier chunk', ({ copy }) => copy(1, 2), '0 1 2-3 3 4 5 6 7'],
-  ['a copy of a chunk beyond the next mark', ({ stream, copy }) => [stream.damage(1), copy(6, 2)], '0 1-4 4 5 6 7'],
+  [
+    'a copy of a chunk beyond the next seek point',
+    ({ stream, copy }) => [stream.damage(1), copy(6, 2)],
+    '0 1-4 4 5 6 7',
+  ],
 ])('the damage of %s ends at the next chunk that is certain', async (_, damage, expected) => {
   const site = await indexed()
   damage(site)
   expect(await site.stream.read()).toBe(expected)
 })
 
-test('marks that are not written yet limit the damage too, and replace the mark for the end of the data', async () => {
+test('seek points that are not written yet limit the damage too, and replace the seek point for the end of the data', async () => {
   const stream = await TestStream.of(3, ONE_SEGMENT)
   await stream.maintain()
   await stream.add(4)

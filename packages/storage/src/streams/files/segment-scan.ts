@@ -8,14 +8,14 @@ import {
   chunkFirstOffset,
 } from '@warren/codec'
 import type { LogDirectory } from './log-directory.ts'
-import { type IsPast, type Mark, markAfter } from './mark.ts'
+import { type IsPast, type SeekPoint, seekPointAfter } from './seek-point.ts'
 import type { StreamSegment } from './segment.ts'
 
 /** Consecutive valid chunks. If `bytes` is empty, the range from `start` to `end` is damaged instead. */
 export interface Run {
   readonly bytes: Buffer
-  readonly start: Mark
-  readonly end: Mark
+  readonly start: SeekPoint
+  readonly end: SeekPoint
   /** The unverified length of the next chunk, if the read has reached its header. */
   readonly nextBytes?: number
 }
@@ -32,7 +32,7 @@ export function isDamage(run: Run): boolean {
 export async function readValid(
   directory: LogDirectory,
   segment: StreamSegment,
-  { start, limit }: { readonly start: Mark; readonly limit: number },
+  { start, limit }: { readonly start: SeekPoint; readonly limit: number },
   target: Buffer,
   chunkBytesMax = Number.POSITIVE_INFINITY,
 ): Promise<Run> {
@@ -48,7 +48,7 @@ export async function readValid(
   }
   const bytes = target.subarray(0, at)
   const nextBytes = length - at >= CHUNK_HEADER_BYTES ? chunkBytes(target, at) : 0
-  if (last >= 0) return { bytes, start, end: markAfter(target, last, start.position + last), nextBytes }
+  if (last >= 0) return { bytes, start, end: seekPointAfter(target, last, start.position + last), nextBytes }
   if (nextBytes <= target.length || nextBytes > available) return { bytes, start, end: start }
   if (nextBytes > chunkBytesMax) return { bytes, start, end: start, nextBytes }
   return readValid(directory, segment, { start, limit }, Buffer.allocUnsafeSlow(nextBytes))
@@ -66,7 +66,7 @@ export function isTooLarge(run: Run): boolean {
 export async function readRun(
   directory: LogDirectory,
   segment: StreamSegment,
-  start: Mark,
+  start: SeekPoint,
   target: Buffer,
   chunkBytesMax?: number,
 ): Promise<Run> {
@@ -79,18 +79,18 @@ export async function readRun(
   return { bytes: target.subarray(0, 0), start, end: await damageEnd(directory, segment, start) }
 }
 
-function readOne(directory: LogDirectory, segment: StreamSegment, start: Mark): Promise<Run | undefined> {
+function readOne(directory: LogDirectory, segment: StreamSegment, start: SeekPoint): Promise<Run | undefined> {
   const range = { start, limit: segment.end.position }
   return readValid(directory, segment, range, Buffer.alloc(CHUNK_HEADER_BYTES)).catch(() => undefined)
 }
 
 /**
- * The damage ends at the next chunk if the damaged chunk's length leads to one, and otherwise at the next mark of the
+ * The damage ends at the next chunk if the damaged chunk's length leads to one, and otherwise at the next seek point of the
  * index. The file is never searched for a chunk, because a message could contain a forged one.
  */
-async function damageEnd(directory: LogDirectory, segment: StreamSegment, start: Mark): Promise<Mark> {
+async function damageEnd(directory: LogDirectory, segment: StreamSegment, start: SeekPoint): Promise<SeekPoint> {
   const index = await directory.readIndex(segment)
-  const bound = index.from(index.slotsBefore((mark) => mark.index > start.index)) ?? segment.end
+  const bound = index.from(index.slotsBefore((point) => point.index > start.index)) ?? segment.end
   const header = Buffer.alloc(CHUNK_HEADER_BYTES)
   await directory.read(segment, header, start.position).catch(() => 0)
   const position = start.position + chunkBytes(header, 0)
@@ -106,7 +106,7 @@ async function damageEnd(directory: LogDirectory, segment: StreamSegment, start:
 export async function* scan(
   directory: LogDirectory,
   segment: StreamSegment,
-  start: Mark,
+  start: SeekPoint,
   readBytes = directory.shared.buffers.fullBytes,
 ): AsyncGenerator<Run> {
   const { buffers } = directory.shared
@@ -125,8 +125,8 @@ export async function* scan(
 
 /** One chunk of a run, or a whole damaged range. */
 export interface Step {
-  readonly start: Mark
-  readonly end: Mark
+  readonly start: SeekPoint
+  readonly end: SeekPoint
   /** The position of the chunk in the run's bytes. */
   readonly at: number
 }
@@ -135,7 +135,7 @@ export function* stepsOf(run: Run): Iterable<Step> {
   if (isDamage(run)) yield { start: run.start, end: run.end, at: 0 }
   let { start } = run
   for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {
-    const end = markAfter(run.bytes, at, start.position)
+    const end = seekPointAfter(run.bytes, at, start.position)
     yield { start, end, at }
     start = end
   }

@@ -7,7 +7,7 @@
  * than the segments that it replaces, which are those that start from INDEX to THROUGH.
  */
 import type { Crc32 } from '../../block.ts'
-import { type Boundary, type Mark, markAt } from './mark.ts'
+import { type Boundary, type SeekPoint, seekPointAt } from './seek-point.ts'
 
 export const SEGMENT_HEADER_BYTES = 12
 export const STREAM_FORMAT = 1
@@ -15,20 +15,20 @@ const MAGIC = 0x57535452
 const NAME = /^(\d{16})-(\d+)-(\d+)-(\d+)-(\d+)\.segment$/
 
 export class StreamSegment {
-  readonly start: Mark
+  readonly start: SeekPoint
   readonly through: number
   readonly generation: number
   /** The end of the durable data. */
-  end: Mark
-  /** While this is the last segment: the slots of the index file that are final, and the marks that follow them. */
+  end: SeekPoint
+  /** While this is the last segment: the slots of the index file that are final, and the seek points that follow them. */
   finalSlots = Number.POSITIVE_INFINITY
-  unwrittenMarks: Mark[] = []
+  unwrittenPoints: SeekPoint[] = []
   /** Set once the segment has been removed or replaced. Reads that fail afterwards are not damage. */
   isGone = false
   needsIndex = false
 
   constructor(start: Boundary, generation: number, through = start.index) {
-    this.start = markAt(start, SEGMENT_HEADER_BYTES)
+    this.start = seekPointAt(start, SEGMENT_HEADER_BYTES)
     this.end = this.start
     this.generation = generation
     this.through = through

@@ -26,7 +26,7 @@ import {
 import { assertNever } from '@warren/kernel'
 import type { Crc32 } from '../../block.ts'
 import type { EpochStart } from '../shared/stream-types.ts'
-import type { Boundary } from './mark.ts'
+import type { Boundary } from './seek-point.ts'
 import { STREAM_FORMAT } from './segment.ts'
 
 const FIXED_BYTES = 40

@@ -7,7 +7,7 @@
  * CHUNKTIME-2 A chunk whose time is in the future is at least as old as the next reversal that is not. No other chunk
  * counts as older than its own time, so a clock that was behind removes no earlier message.
  */
-import { markAfter } from '../files/mark.ts'
+import { seekPointAfter } from '../files/seek-point.ts'
 import type { LogCore } from './log-core.ts'
 
 /** A time that is ahead of the clock by no more than this is not in the future, and the next chunk repeats it. */
@@ -27,7 +27,7 @@ export function reversalsOf({ directory, writer, tail }: LogCore): readonly Reve
     .map(({ start, end }) => ({ index: start.index, timeMs: end.timeMs, previousTimeMs: start.timeMs }))
   let { index, timeMs: previousTimeMs } = writer.durable
   for (const chunk of tail.unsynced()) {
-    const end = markAfter(chunk, 0, 0)
+    const end = seekPointAfter(chunk, 0, 0)
     if (end.timeMs < previousTimeMs) reversals.push({ index, timeMs: end.timeMs, previousTimeMs })
     index = end.index
     previousTimeMs = end.timeMs

@@ -1,5 +1,5 @@
 import type { LogDirectory } from '../files/log-directory.ts'
-import { type Boundary, type IsPast, markAfter } from '../files/mark.ts'
+import { type Boundary, type IsPast, seekPointAfter } from '../files/seek-point.ts'
 import { seek } from '../files/segment-scan.ts'
 import type { StreamSettings } from '../shared/stream-types.ts'
 import type { DamageList } from './damage-list.ts'
@@ -81,6 +81,6 @@ export class LogCore implements ReadableLog {
       break
     }
     const { start, chunk } = tail.find(isPast)
-    return { start, end: chunk === undefined ? undefined : markAfter(chunk, 0, 0) }
+    return { start, end: chunk === undefined ? undefined : seekPointAfter(chunk, 0, 0) }
   }
 }

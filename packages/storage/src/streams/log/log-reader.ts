@@ -8,7 +8,7 @@ import {
   cutChunk,
 } from '@warren/codec'
 import type { LogDirectory } from '../files/log-directory.ts'
-import type { Boundary, Mark } from '../files/mark.ts'
+import type { Boundary, SeekPoint } from '../files/seek-point.ts'
 import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, isTooLarge, type Run, readRun } from '../files/segment-scan.ts'
 import type { ReadBuffers } from '../shared/read-buffers.ts'
@@ -74,8 +74,8 @@ const KEEP = (): void => undefined
 /** The location of a disk read. */
 interface Cursor {
   readonly segment: StreamSegment
-  readonly mark: Mark
-  /** The size of the chunk at the mark, if that is known to be larger than a read buffer. */
+  readonly point: SeekPoint
+  /** The size of the chunk at the seek point, if that is known to be larger than a read buffer. */
   readonly largeBytes?: number | undefined
 }
 
@@ -148,7 +148,7 @@ export class LogReader implements StreamReader {
 
   nextLargeBytes(limitIndex: number): number {
     const cursor = this.#cursor
-    if (cursor?.largeBytes === undefined || cursor.mark.index !== this.nextIndex || this.#runs.length > 0) return 0
+    if (cursor?.largeBytes === undefined || cursor.point.index !== this.nextIndex || this.#runs.length > 0) return 0
     const log = this.#log
     return this.nextIndex < limitIndex && !log.isPaused && this.#isWanted(log.tail.start) ? cursor.largeBytes : 0
   }
@@ -180,7 +180,7 @@ export class LogReader implements StreamReader {
 
   #jumpTo(offset: number): void {
     this.#offset = offset
-    if (this.#cursor !== undefined && this.#cursor.mark.offset < offset) this.#reset()
+    if (this.#cursor !== undefined && this.#cursor.point.offset < offset) this.#reset()
     this.#dropPassedRuns()
   }
 
@@ -199,7 +199,7 @@ export class LogReader implements StreamReader {
     }
     const { buffers } = this.#log.directory.shared
     const mayReadAhead = this.#runs.length === 1 && !buffers.isExhausted && this.#cursor?.largeBytes === undefined
-    if (mayReadAhead && this.#cursor !== undefined && this.#cursor.mark.index < limitIndex) this.#load()
+    if (mayReadAhead && this.#cursor !== undefined && this.#cursor.point.index < limitIndex) this.#load()
     const { bytes } = run
     let start = loaded.at
     while (chunkEndIndex(bytes, start) <= this.nextIndex || chunkEndOffset(bytes, start) <= this.#offset) {
@@ -248,15 +248,15 @@ export class LogReader implements StreamReader {
     await directory.shared.paceRead(Math.max(this.#readBytes, this.#nextChunkBytes))
     const cursor = await this.#nextLocation()
     if (cursor === undefined) return
-    const { segment, mark, largeBytes } = cursor
+    const { segment, point, largeBytes } = cursor
     // The reader may have jumped to the end meanwhile. A read of nothing would report the next chunk as damaged.
-    if (mark.index >= segment.end.index) return
+    if (point.index >= segment.end.index) return
     this.#readBytes = buffers.sizeAfter(this.#readBytes)
     const target = buffers.take(largeBytes === undefined ? this.#readBytes : largeBytes + CHUNK_HEADER_BYTES)
     // A large chunk is read with only the next header, because the chunk after it would probably not fit.
     const isLarge = cursor === this.#cursor && this.#nextChunkBytes > target.length / 4
     const used = isLarge ? target.subarray(0, this.#nextChunkBytes + CHUNK_HEADER_BYTES) : target
-    const run = await readRun(directory, segment, mark, used, buffers.fullBytes)
+    const run = await readRun(directory, segment, point, used, buffers.fullBytes)
     this.#nextChunkBytes = run.nextBytes ?? 0
     if (segment.isGone || resets !== this.#resets || this.#truncations !== directory.truncations) {
       this.#cursor = undefined
@@ -266,7 +266,7 @@ export class LogReader implements StreamReader {
     // The length in a damaged header can be anything, so it must at least fit the segment.
     const nextBytes = this.#nextChunkBytes
     const isNextLarge = nextBytes > buffers.fullBytes && nextBytes <= segment.end.position - run.end.position
-    this.#cursor = { segment, mark: run.end, largeBytes: isNextLarge ? nextBytes : undefined }
+    this.#cursor = { segment, point: run.end, largeBytes: isNextLarge ? nextBytes : undefined }
     if (isTooLarge(run)) buffers.give(target)
     else this.#runs.push(new LoadedRun(run, target, buffers))
   }
@@ -276,14 +276,14 @@ export class LogReader implements StreamReader {
     const { directory } = this.#log
     const cursor = this.#cursor
     if (cursor !== undefined && !cursor.segment.isGone) {
-      if (cursor.mark.index < cursor.segment.end.index) return cursor
+      if (cursor.point.index < cursor.segment.end.index) return cursor
       const next = directory.segments[directory.segments.indexOf(cursor.segment) + 1]
-      if (next !== undefined && !next.isEmpty) return { segment: next, mark: next.start }
+      if (next !== undefined && !next.isEmpty) return { segment: next, point: next.start }
     }
     const segment = this.#runs.length === 0 ? directory.segmentFor(this.#isWanted) : undefined
     if (segment === undefined) return undefined
     const index = await directory.readIndex(segment)
-    return { segment, mark: index.lastBefore(this.#isWanted) ?? segment.start }
+    return { segment, point: index.lastBefore(this.#isWanted) ?? segment.start }
   }
 
   #reset(): void {

@@ -21,29 +21,29 @@ test('the recovery of a closed log changes no file, and neither does its upkeep'
   expect(stream.disk.takeCalls(CHANGES)).toEqual([])
 })
 
-test('chunks after the last mark are written again, because they may be only in the page cache', async () => {
+test('chunks after the last seek point are written again, because they may be only in the page cache', async () => {
   const stream = await TestStream.of(1, ONE_SEGMENT, { readBytes: 300 })
   await stream.maintain()
   await stream.add(5)
   expect(await recovery(stream)).toEqual([112, 412].flatMap((at) => [`write 0.segment at ${at}`, 'sync 0.segment']))
   await stream.add(1)
   await stream.maintain()
-  expect([stream.log.isUnverified, stream.marks('0.index')]).toEqual([false, [1, 3, 5, 7]])
+  expect([stream.log.isUnverified, stream.points('0.index')]).toEqual([false, [1, 3, 5, 7]])
 })
 
-test('the last mark is written again before its segment is complete, for the same reason', async () => {
+test('the last seek point is written again before its segment is complete, for the same reason', async () => {
   const stream = await TestStream.of(5)
   await stream.maintain()
   await stream.restart()
   stream.disk.takeCalls()
   await stream.add(1)
-  expect([stream.disk.takeCalls(/^write 0/), stream.marks('0.index')]).toEqual([['write 0.index at 64'], [2, 4, 5]])
+  expect([stream.disk.takeCalls(/^write 0/), stream.points('0.index')]).toEqual([['write 0.index at 64'], [2, 4, 5]])
 })
 
 test.each([
   [3, 'truncate 0.index to 64', [2, 3, 4]],
   [0, 'truncate 0.index to 0', [1]],
-])('invalid marks after %i chunks are cut off', async (count, call, marks) => {
+])('invalid seek points after %i chunks are cut off', async (count, call, points) => {
   const stream = await TestStream.of(count)
   await stream.log.markVerified()
   await stream.maintain()
@@ -51,7 +51,7 @@ test.each([
   expect(await recovery(stream)).toEqual([call])
   await stream.add(1)
   await stream.maintain()
-  expect(stream.marks('0.index')).toEqual(marks)
+  expect(stream.points('0.index')).toEqual(points)
 })
 
 test('a lost index of the last segment is written again once', async () => {
@@ -59,13 +59,13 @@ test('a lost index of the last segment is written again once', async () => {
   stream.setFile('0.index', undefined)
   expect(await recovery(stream)).toEqual(['replace 0.index', 'write 0.segment at 12', 'sync 0.segment'])
   await stream.maintain()
-  expect([stream.disk.takeCalls(CHANGES), stream.marks('0.index')]).toEqual([
+  expect([stream.disk.takeCalls(CHANGES), stream.points('0.index')]).toEqual([
     ['write 0.index at 0', 'sync 0.index'],
     [2, 3],
   ])
 })
 
-test('a torn write is reported and cut off after the log is marked (STREAMLOG-5)', async () => {
+test('a torn write is reported and cut off after the log has become unverified (STREAMLOG-5)', async () => {
   const warnings = []
   const stream = await TestStream.of(2, {}, { log: { ...SILENT_LOG, warn: (_text, fields) => warnings.push(fields) } })
   await stream.maintain()
@@ -85,7 +85,7 @@ test('the loss of the only segment is more than a torn write (STREAMLOG-6)', asy
   expect([stream.files(), stream.log.isUnverified, stream.log.isOnlyCut]).toEqual([['cut'], true, false])
 })
 
-test('the leftovers of interrupted changes are removed without marking the log, and other files stay', async () => {
+test('the leftovers of interrupted changes are removed without making the log unverified, and other files stay', async () => {
   const stream = await TestStream.of(7)
   const files = stream.files()
   const ofSegment = (name, ending) => stream.fullName(name).replace(/\d+\.segment$/, ending)

@@ -1,9 +1,9 @@
 /** Opens a stream's directory. It reads only the last segment, from its checkpoint on. */
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { type LogDirectory, UNVERIFIED_FILES, writeAndSync } from '../files/log-directory.ts'
-import { type Mark, markAt } from '../files/mark.ts'
+import { type SeekPoint, seekPointAt } from '../files/seek-point.ts'
 import { SEGMENT_HEADER_BYTES, STREAM_FORMAT, StreamSegment, segmentFormat } from '../files/segment.ts'
-import { MARK_BYTES } from '../files/segment-index.ts'
+import { SEEK_POINT_BYTES } from '../files/segment-index.ts'
 import { isDamage, readValid, seek, stepsOf } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
 import type { StateReplay } from './state-replay.ts'
@@ -32,13 +32,13 @@ export async function recoverLog(directory: LogDirectory, replay: StateReplay): 
   last.needsIndex = false
   const indexedPosition = last.end.position
   if (!names.includes(last.fileName('index'))) await directory.disk.replaceFile(last.fileName('index'))
-  // The last mark may be only in the OS page cache, and then it must not be taken as written.
+  // The last seek point may be only in the OS page cache, and then it must not be taken as written.
   if (index.slots > 0) {
     last.finalSlots = Math.max(0, last.finalSlots - 1)
-    if (!last.isEmpty) last.unwrittenMarks.push(last.end)
+    if (!last.isEmpty) last.unwrittenPoints.push(last.end)
   }
-  if (index.slots > last.finalSlots + last.unwrittenMarks.length) {
-    const bytes = (last.finalSlots + last.unwrittenMarks.length) * MARK_BYTES
+  if (index.slots > last.finalSlots + last.unwrittenPoints.length) {
+    const bytes = (last.finalSlots + last.unwrittenPoints.length) * SEEK_POINT_BYTES
     await directory.edit(last.fileName('index'), (file) => file.truncate(bytes))
   }
   const { state, from } = await loadCheckpoint(directory, last, replay)
@@ -60,7 +60,8 @@ async function findSegments(directory: LogDirectory, names: readonly string[]): 
   for (const [n, segment] of segments.entries()) {
     for (const kind of ['segment', 'index', 'state'] as const) used.add(segment.fileName(kind))
     const next = segments[n + 1]
-    if (next !== undefined) segment.end = markAt(next.start, await directory.disk.sizeOf(segment.fileName('segment')))
+    if (next !== undefined)
+      segment.end = seekPointAt(next.start, await directory.disk.sizeOf(segment.fileName('segment')))
   }
   const unused = names.filter((name) => OWN_FILE.test(name) && !used.has(name))
   // An index beyond the last segment shows that its segment is lost. An interrupted roll leaves an empty one too.
@@ -85,7 +86,7 @@ async function loadCheckpoint(
   directory: LogDirectory,
   last: StreamSegment,
   replay: StateReplay,
-): Promise<{ readonly state: StreamState; readonly from: Mark }> {
+): Promise<{ readonly state: StreamState; readonly from: SeekPoint }> {
   const state = await directory.readState(last, 'checkpoint')
   if (state !== undefined) {
     if (state.index === last.end.index) return { state, from: last.end }
@@ -97,22 +98,22 @@ async function loadCheckpoint(
 }
 
 /**
- * Takes the valid chunks after the last mark, and cuts off a torn write. Those chunks count as durable from now on but
+ * Takes the valid chunks after the last seek point, and cuts off a torn write. Those chunks count as durable from now on but
  * may be only in the OS page cache, so they are written again.
  */
 async function recoverTail(directory: LogDirectory, last: StreamSegment, state: StreamState, fileBytes: number) {
   const { buffers, indexIntervalBytes } = directory.shared
   const target = Buffer.allocUnsafeSlow(Math.min(buffers.fullBytes, fileBytes))
-  let markedPosition = last.end.position
+  let lastPointPosition = last.end.position
   while (last.end.position < fileBytes) {
     const run = await readValid(directory, last, { start: last.end, limit: fileBytes }, target)
     if (isDamage(run)) return cutTail(directory, last, fileBytes)
     await directory.use(last, (file) => writeAndSync(file, [run.bytes], run.start.position))
     for (const { at, end } of stepsOf(run)) {
       state.apply(run.bytes, at)
-      if (end.position - markedPosition < indexIntervalBytes) continue
-      last.unwrittenMarks.push(end)
-      markedPosition = end.position
+      if (end.position - lastPointPosition < indexIntervalBytes) continue
+      last.unwrittenPoints.push(end)
+      lastPointPosition = end.position
     }
     last.end = run.end
   }

@@ -1,4 +1,4 @@
-import { type Boundary, firstPast, type IsPast, markAfter } from '../files/mark.ts'
+import { type Boundary, firstPast, type IsPast, seekPointAfter } from '../files/seek-point.ts'
 import type { SharedResources } from '../shared/shared-resources.ts'
 import { type CachedTail, CHUNK_OVERHEAD_BYTES } from '../shared/tail-cache.ts'
 
@@ -40,7 +40,7 @@ export class LogTail implements CachedTail {
     const chunk = this.#chunks[this.#first]
     if (chunk === undefined || this.#first === this.#firstUnsynced) return
     this.#shared.cache.bytes -= chunk.length + CHUNK_OVERHEAD_BYTES
-    this.start = markAfter(chunk, 0, 0)
+    this.start = seekPointAfter(chunk, 0, 0)
     this.#shared.chunkBuffers.release(chunk)
     this.#chunks[this.#first] = undefined
     this.#first += 1
@@ -67,9 +67,9 @@ export class LogTail implements CachedTail {
   /** The first chunk whose end is past, and the boundary before it. The caller has checked that `start` is not past. */
   find(isPast: IsPast): { readonly start: Boundary; readonly chunk: Buffer | undefined } {
     const chunks = this.#chunks
-    const found = firstPast(this.#first, chunks.length, (n) => isPast(markAfter(chunks[n] as Buffer, 0, 0)))
+    const found = firstPast(this.#first, chunks.length, (n) => isPast(seekPointAfter(chunks[n] as Buffer, 0, 0)))
     const previous = chunks[found - 1]
-    return { start: previous === undefined ? this.start : markAfter(previous, 0, 0), chunk: chunks[found] }
+    return { start: previous === undefined ? this.start : seekPointAfter(previous, 0, 0), chunk: chunks[found] }
   }
 
   #addUnsynced(bytes: number): void {

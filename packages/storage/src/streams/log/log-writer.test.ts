@@ -21,9 +21,9 @@ describe('writing', () => {
       ...created(5),
       ...written('5.segment', 12),
     ])
-    expect([stream.marks('0.index'), stream.log.diskBytes, stream.disk.openFiles]).toEqual([[2, 4, 5], 724, 2])
+    expect([stream.points('0.index'), stream.log.diskBytes, stream.disk.openFiles]).toEqual([[2, 4, 5], 724, 2])
     await stream.add(4)
-    expect(stream.marks('5.index')).toEqual([7, 9, 10])
+    expect(stream.points('5.index')).toEqual([7, 9, 10])
   })
 
   test('a batch ends with the chunk that reaches 4 MiB', async () => {
@@ -41,14 +41,14 @@ describe('writing', () => {
     expect(stream.files(/segment/)).toEqual(['0.segment', '2.segment'])
   })
 
-  test('the index ends with a mark for the end of the data, which the next write replaces', async () => {
+  test('the index ends with a seek point for the end of the data, which the next write replaces', async () => {
     const stream = await TestStream.of(1, ONE_SEGMENT)
     const steps = []
     for (const count of [2, 0, 1, 1, 2]) {
       await stream.add(count)
       await stream.read()
       await stream.maintain()
-      steps.push([stream.disk.takeCalls(/^(write|replace) 0.index/).join(), stream.marks('0.index')])
+      steps.push([stream.disk.takeCalls(/^(write|replace) 0.index/).join(), stream.points('0.index')])
     }
     expect(steps).toEqual([
       ['write 0.index at 0', [2, 3]],
@@ -70,7 +70,7 @@ describe('writing', () => {
     stream.setFile('0.index', Buffer.alloc(0))
     await stream.read()
     await stream.maintain()
-    expect(stream.marks('0.index')).toEqual([2, 4, 5])
+    expect(stream.points('0.index')).toEqual([2, 4, 5])
   })
 })
 
@@ -185,7 +185,7 @@ describe('a full disk', () => {
 })
 
 describe('a truncation', () => {
-  test('removes whole segments newest first, and marks before their data (STREAMLOG-2)', async () => {
+  test('removes whole segments newest first, and seek points before their data (STREAMLOG-2)', async () => {
     const stream = await TestStream.of(15)
     await stream.maintain(5)
     stream.disk.takeCalls()
@@ -199,7 +199,7 @@ describe('a truncation', () => {
     expect([stream.log.isUnverified, stream.disk.openFiles]).toEqual([false, 1])
     await stream.add(2)
     await stream.maintain()
-    expect([stream.marks('0.index'), await stream.read()]).toEqual([[2, 4], '0 1 2 3'])
+    expect([stream.points('0.index'), await stream.read()]).toEqual([[2, 4], '0 1 2 3'])
   })
 
   test('removes the checkpoint first, and the stream later writes a new one', async () => {
@@ -217,12 +217,12 @@ describe('a truncation', () => {
     ])
   })
 
-  test('keeps the unwritten marks up to its index', async () => {
+  test('keeps the unwritten seek points up to its index', async () => {
     const stream = await TestStream.of(7, ONE_SEGMENT)
     await stream.log.truncate(4)
     await stream.add(1)
     await stream.maintain()
-    expect(stream.marks('0.index')).toEqual([2, 4, 5])
+    expect(stream.points('0.index')).toEqual([2, 4, 5])
   })
 
   test('of unsynced chunks changes no file, and the remaining ones are written', async () => {
@@ -246,7 +246,7 @@ describe('a truncation', () => {
     ])
   })
 
-  test('before the first index empties the log and marks it (STREAMLOG-5)', async () => {
+  test('before the first index empties the log and makes it unverified (STREAMLOG-5)', async () => {
     const stream = await TestStream.of(7, { maxBytes: 1 })
     stream.log.commit(7)
     await settled()
@@ -254,7 +254,7 @@ describe('a truncation', () => {
     expect([stream.files(), stream.log.endIndex, stream.log.commitIndex]).toEqual([['unverified'], 0, 0])
   })
 
-  test('into a damaged range goes further back, and marks the log first (STREAMLOG-5)', async () => {
+  test('into a damaged range goes further back, and first makes the log unverified (STREAMLOG-5)', async () => {
     const stream = await TestStream.of(5)
     for (const index of [2, 3]) stream.damage(index)
     await stream.read()
@@ -269,7 +269,7 @@ describe('a truncation', () => {
     await stream.log.truncate(3)
     await stream.add(1)
     await stream.maintain()
-    expect([stream.disk.takeCalls(/^replace/), stream.marks('0.index')]).toEqual([['replace 0.index'], [4]])
+    expect([stream.disk.takeCalls(/^replace/), stream.points('0.index')]).toEqual([['replace 0.index'], [4]])
   })
 
   test.each([
@@ -326,7 +326,7 @@ describe('a reset', () => {
     return { source, base: await source.log.base() }
   }
 
-  test('marks the log, removes its segments and continues from the base of another (STREAMLOG-5)', async () => {
+  test('makes the log unverified, removes its segments and continues from the base of another (STREAMLOG-5)', async () => {
     const { source, base } = await baseAt5()
     const stream = await TestStream.of(4)
     await stream.maintain()
@@ -340,7 +340,7 @@ describe('a reset', () => {
     stream.log.appendChunks(Buffer.concat(source.chunks))
     await stream.flush()
     await stream.maintain()
-    expect(stream.marks('5.index')).toEqual([7])
+    expect(stream.points('5.index')).toEqual([7])
     await stream.restart()
     expect([await stream.read(), stream.log.tracking.offsets.get('reader')]).toEqual(['5 6', 7n])
   })
@@ -380,7 +380,7 @@ describe('a reset', () => {
   })
 })
 
-describe('the mark of an unverified log (STREAMLOG-5)', () => {
+describe('an unverified log (STREAMLOG-5)', () => {
   test('survives a restart until the log is verified', async () => {
     const stream = await TestStream.of(2)
     await stream.log.markUnverified()

@@ -3,7 +3,7 @@
  *
  * STREAMLOG-1 One batch is written and synced at a time, and chunks appended meanwhile form the next batch. Nothing
  * counts as durable before its sync, and nothing at all after a failed write or sync.
- * STREAMLOG-2 A mark or a checkpoint is written only after the data that it covers is durable, and is durably removed
+ * STREAMLOG-2 A seek point or a checkpoint is written only after the data that it covers is durable, and is durably removed
  * before that data is.
  * STREAMLOG-3 A segment is complete, with its index, before the next one exists. Only the last segment can be torn.
  * STREAMLOG-4 A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
@@ -15,9 +15,9 @@
 import { chunkEndIndex, chunkTimeMs } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { type LogDirectory, writeAndSync } from '../files/log-directory.ts'
-import { type Boundary, markAfter, markAt } from '../files/mark.ts'
+import { type Boundary, seekPointAfter, seekPointAt } from '../files/seek-point.ts'
 import type { StreamSegment } from '../files/segment.ts'
-import { encodeMarks, MARK_BYTES } from '../files/segment-index.ts'
+import { encodeSeekPoints, SEEK_POINT_BYTES } from '../files/segment-index.ts'
 import { seek } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
 import { JobQueue } from './job-queue.ts'
@@ -46,7 +46,7 @@ export class LogWriter {
   readonly #replay: StateReplay
   #indexedPosition = 0
   #checkpointPosition = 0
-  #markedPosition = 0
+  #lastPointPosition = 0
   /** Set from the start of a roll to its end, so that a roll which met a full disk is finished before any write. */
   #isRollDue = false
   /** Whether a failed write may have left bytes after the last segment's end. */
@@ -58,7 +58,7 @@ export class LogWriter {
     this.jobs = new JobQueue(directory.shared)
     this.durable = recovered.state
     this.appended = recovered.state.copy()
-    this.tail = new LogTail(directory.shared, markAt(recovered.state, 0))
+    this.tail = new LogTail(directory.shared, seekPointAt(recovered.state, 0))
     this.#setPositions(recovered)
   }
 
@@ -86,11 +86,11 @@ export class LogWriter {
     this.#hasDebris = false
     for (const chunk of batch) {
       this.durable.apply(chunk, 0)
-      segment.end = markAfter(chunk, 0, segment.end.position)
+      segment.end = seekPointAfter(chunk, 0, segment.end.position)
       this.tail.synced(chunk, this.hasReaders)
-      if (segment.end.position - this.#markedPosition < directory.shared.indexIntervalBytes) continue
-      segment.unwrittenMarks.push(segment.end)
-      this.#markedPosition = segment.end.position
+      if (segment.end.position - this.#lastPointPosition < directory.shared.indexIntervalBytes) continue
+      segment.unwrittenPoints.push(segment.end)
+      this.#lastPointPosition = segment.end.position
     }
   }
 
@@ -114,7 +114,7 @@ export class LogWriter {
     if (hadCheckpoint) await directory.removeFiles([last.fileName('checkpoint')])
   }
 
-  /** Creates the first segment if there is none (STREAMLOG-6), and removes the marks of STREAMLOG-5. */
+  /** Creates the first segment if there is none (STREAMLOG-6), and removes the files of STREAMLOG-5. */
   async markVerified(): Promise<void> {
     const directory = this.#directory
     if (directory.segments.length === 0) await this.roll()
@@ -196,17 +196,17 @@ export class LogWriter {
     return present(this.#directory.segments.at(-1), 'the last segment')
   }
 
-  /** The mark for the end of the data goes into a slot that the next call overwrites. */
+  /** The seek point for the end of the data goes into a slot that the next call overwrites. */
   async #writeIndex(last: StreamSegment): Promise<void> {
-    const { end, unwrittenMarks } = last
-    if (end.position === this.#indexedPosition && unwrittenMarks.length === 0) return
-    const marks = unwrittenMarks.at(-1) === end ? unwrittenMarks : [...unwrittenMarks, end]
-    const bytes = encodeMarks(marks, this.#directory.shared.crc32)
+    const { end, unwrittenPoints } = last
+    if (end.position === this.#indexedPosition && unwrittenPoints.length === 0) return
+    const points = unwrittenPoints.at(-1) === end ? unwrittenPoints : [...unwrittenPoints, end]
+    const bytes = encodeSeekPoints(points, this.#directory.shared.crc32)
     await this.#directory.edit(last.fileName('index'), (file) => {
-      return writeAndSync(file, [bytes], last.finalSlots * MARK_BYTES)
+      return writeAndSync(file, [bytes], last.finalSlots * SEEK_POINT_BYTES)
     })
-    last.finalSlots += unwrittenMarks.length
-    last.unwrittenMarks = []
+    last.finalSlots += unwrittenPoints.length
+    last.unwrittenPoints = []
     this.#indexedPosition = end.position
   }
 
@@ -225,17 +225,17 @@ export class LogWriter {
     const end = (await seek(directory, last, isPast))?.start ?? last.end
     if (end.index < Math.min(endIndex, last.end.index)) await directory.markUnverified()
     const index = await directory.readIndex(last)
-    const slots = index.slotsBefore((mark) => mark.index > end.index)
+    const slots = index.slotsBefore((point) => point.index > end.index)
     directory.truncations += 1
     last.end = end
-    last.unwrittenMarks = last.unwrittenMarks.filter((mark) => mark.index <= end.index)
+    last.unwrittenPoints = last.unwrittenPoints.filter((point) => point.index <= end.index)
     last.finalSlots = Math.min(last.finalSlots, slots)
     last.needsIndex = false
     this.#replay.incomplete.delete(last.start.index)
     this.#setPositions(EMPTY_POSITIONS)
     await directory.removeFiles([last.fileName('checkpoint')])
     if (index.slots === 0) await directory.disk.replaceFile(last.fileName('index'))
-    await directory.edit(last.fileName('index'), (file) => file.truncate(last.finalSlots * MARK_BYTES))
+    await directory.edit(last.fileName('index'), (file) => file.truncate(last.finalSlots * SEEK_POINT_BYTES))
     await directory.use(last, (file) => file.truncate(end.position))
     this.#hasDebris = false
   }
@@ -243,14 +243,14 @@ export class LogWriter {
   #restartTail(unsynced: readonly Buffer[]): void {
     this.#directory.truncations += 1
     this.appended = this.durable.copy()
-    this.tail.restart(markAt(this.durable, 0))
+    this.tail.restart(seekPointAt(this.durable, 0))
     for (const chunk of unsynced) this.append(chunk)
   }
 
   #setPositions({ indexedPosition, checkpointPosition }: Omit<RecoveredLog, 'state'>): void {
     this.#indexedPosition = indexedPosition
     this.#checkpointPosition = checkpointPosition
-    this.#markedPosition = this.#directory.segments.at(-1)?.end.position ?? 0
+    this.#lastPointPosition = this.#directory.segments.at(-1)?.end.position ?? 0
   }
 }
 

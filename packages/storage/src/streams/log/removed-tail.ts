@@ -9,7 +9,7 @@ export async function isTailRemoved({ directory }: LogCore, offset: number, endO
   if (segments.at(-1)?.end.offset !== endOffset) return false
 
   for (const segment of segments) {
-    const from = (await directory.readIndex(segment)).lastBefore((mark) => mark.offset > offset) ?? segment.start
+    const from = (await directory.readIndex(segment)).lastBefore((point) => point.offset > offset) ?? segment.start
     for await (const run of scan(directory, segment, from, directory.shared.buffers.fullBytes / 4)) {
       if (isDamage(run)) return false
       for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {

@@ -2,7 +2,7 @@
 import { chunkBytes, chunkEndIndex } from '@warren/codec'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import type { LogDirectory } from '../files/log-directory.ts'
-import type { Mark } from '../files/mark.ts'
+import type { SeekPoint } from '../files/seek-point.ts'
 import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, scan, seek } from '../files/segment-scan.ts'
 import { StreamState } from '../files/stream-state.ts'
@@ -46,7 +46,7 @@ export class StateReplay {
   }
 
   /** Applies the chunks from `from` to the segment's end to `state`. */
-  async advance(state: StreamState, segment: StreamSegment, from: Mark): Promise<StreamState> {
+  async advance(state: StreamState, segment: StreamSegment, from: SeekPoint): Promise<StreamState> {
     for await (const run of scan(this.#directory, segment, from)) {
       for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) state.apply(run.bytes, at)
       if (!isDamage(run)) continue
@@ -58,7 +58,7 @@ export class StateReplay {
   }
 
   /** The segment's checkpoint if it is not beyond `index`, and otherwise the state at the segment's start. */
-  async #storedBefore(segment: StreamSegment, index: number): Promise<{ state: StreamState; from: Mark }> {
+  async #storedBefore(segment: StreamSegment, index: number): Promise<{ state: StreamState; from: SeekPoint }> {
     const checkpoint = await this.#directory.readState(segment, 'checkpoint')
     if (checkpoint !== undefined && checkpoint.index <= index) {
       const next = await seek(this.#directory, segment, (boundary) => boundary.index > checkpoint.index)

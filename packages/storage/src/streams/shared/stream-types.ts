@@ -139,8 +139,8 @@ export interface StreamLog {
   readonly isStateIncomplete: boolean
   /**
    * Whether the log may have lost chunks that it had synced, because recovery has cut off its end, or because it was
-   * reset or marked. It stays set, also across restarts, until `markVerified`. It is also set while the log has no
-   * segment, because a new log cannot be told from a lost one; mark such a log before copying chunks into it.
+   * reset or declared unverified. It stays set, also across restarts, until `markVerified`. It is also set while the log has no
+   * segment, because a new log cannot be told from a lost one; call `markUnverified` for such a log before copying chunks into it.
    */
   readonly isUnverified: boolean
   /** Whether the log is unverified only because recovery has removed what may have been a torn write. */
@@ -177,7 +177,7 @@ export interface StreamLog {
   commit(index: number): void
   /** Durably sets `isUnverified`. With `cut`, the missing end of the log may never have been confirmed (`isOnlyCut`). */
   markUnverified(file?: 'cut'): Promise<void>
-  /** Durably clears `isUnverified`, unless the log is marked again meanwhile. An empty log gets its first segment. */
+  /** Durably clears `isUnverified`, unless it is set again meanwhile. An empty log gets its first segment. */
   markVerified(): Promise<void>
   /** The index up to which this log equals another log of the same stream. */
   commonIndex(epochs: readonly EpochStart[], endIndex: number): number

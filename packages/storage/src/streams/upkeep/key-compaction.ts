@@ -83,7 +83,7 @@ export class CompactionPass {
     let bytes = 0
     for (const segment of segments) {
       if (segment.end.index <= this.endIndex) continue
-      const from = (await directory.readIndex(segment)).lastBefore((mark) => mark.index > this.endIndex)
+      const from = (await directory.readIndex(segment)).lastBefore((point) => point.index > this.endIndex)
       for await (const run of this.#scan(segment, from)) {
         if (isDamage(run)) damage.report(run)
         for (let at = 0; at < run.bytes.length; at += chunkBytes(run.bytes, at)) {

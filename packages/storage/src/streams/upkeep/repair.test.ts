@@ -59,7 +59,7 @@ describe('damaged chunks', () => {
     await log.repair(log.damaged[0], stream.chunks[0])
 
     expect(stream.bytesOf('0.segment').toString('hex', endOfChunks(1))).toBe(rest)
-    expect(stream.marks('0.index')).toEqual([2, 3, 4, 5])
+    expect(stream.points('0.index')).toEqual([2, 3, 4, 5])
     expect(await stream.read()).toBe('0 1 2 3-4 4 5 6')
   })
 
@@ -104,7 +104,7 @@ describe('damaged chunks', () => {
 })
 
 describe('lost indexes', () => {
-  test('a lost index is rebuilt once, with a mark after the damage that the rebuild finds', async () => {
+  test('a lost index is rebuilt once, with a seek point after the damage that the rebuild finds', async () => {
     const stream = await TestStream.of(7)
     stream.setFile('0.index', undefined)
     await stream.read()
@@ -112,7 +112,7 @@ describe('lost indexes', () => {
 
     await stream.maintain(3)
 
-    expect(stream.marks('0.index')).toEqual([2, 3, 5])
+    expect(stream.points('0.index')).toEqual([2, 3, 5])
     expect(stream.log.damaged).toMatchObject([{ firstIndex: 2, endIndex: 3 }])
     expect(stream.disk.takeCalls(/^replace/)).toEqual(['replace 0.index'])
   })

@@ -1,8 +1,8 @@
 /** Repairs a stream's files: damaged chunks from another replica's copy, and a lost index from its segment. */
 import { ChunkBuilder, chunkEndIndex, chunkFirstIndex } from '@warren/codec'
-import type { Mark } from '../files/mark.ts'
+import type { SeekPoint } from '../files/seek-point.ts'
 import type { StreamSegment } from '../files/segment.ts'
-import { encodeMarks } from '../files/segment-index.ts'
+import { encodeSeekPoints } from '../files/segment-index.ts'
 import { isDamage, type Run, scan, stepsOf } from '../files/segment-scan.ts'
 import { chunksInRange } from '../log/chunks-in-range.ts'
 import type { LogCore } from '../log/log-core.ts'
@@ -43,7 +43,7 @@ export async function repairDamage(
   return true
 }
 
-function lengthOf({ start, end }: { readonly start: Mark; readonly end: Mark }): number {
+function lengthOf({ start, end }: { readonly start: SeekPoint; readonly end: SeekPoint }): number {
   return Math.max(0, end.position - start.position)
 }
 
@@ -79,14 +79,14 @@ async function replaceDamage(core: LogCore, { segment, run, range, chunks }: Rep
 /** Runs as a job, so that the segment cannot be truncated meanwhile. */
 export async function rebuildIndex({ directory, damage }: LogCore, segment: StreamSegment): Promise<void> {
   if (!segment.needsIndex || segment.isGone) return
-  const marks: Mark[] = []
+  const points: SeekPoint[] = []
   for await (const run of scan(directory, segment, segment.start)) {
     if (isDamage(run)) damage.report(run)
     for (const { end } of stepsOf(run)) {
-      const isDue = end.position - (marks.at(-1)?.position ?? 0) >= directory.shared.indexIntervalBytes
-      if (isDue || isDamage(run) || end.index === segment.end.index) marks.push(end)
+      const isDue = end.position - (points.at(-1)?.position ?? 0) >= directory.shared.indexIntervalBytes
+      if (isDue || isDamage(run) || end.index === segment.end.index) points.push(end)
     }
   }
-  await directory.disk.replaceFile(segment.fileName('index'), encodeMarks(marks, directory.shared.crc32))
+  await directory.disk.replaceFile(segment.fileName('index'), encodeSeekPoints(points, directory.shared.crc32))
   segment.needsIndex = false
 }

@@ -21,13 +21,13 @@ async function setUp() {
 test.each([
   [1, [2, 4, 5]],
   [2, [2, 4, 6, 8, 10]],
-])('a rewrite of %i segments has all chunks and the marks %j', async (count, marks) => {
+])('a rewrite of %i segments has all chunks and the seek points %j', async (count, points) => {
   const { stream, core, rewrite } = await setUp()
 
   await rewrite(count)
   await core.directory.close()
 
-  expect(stream.marks('0.index')).toEqual(marks)
+  expect(stream.points('0.index')).toEqual(points)
   expect(stream.bytesOf('0.segment').length).toBe(12 + count * 500)
   expect(stream.disk.openFiles).toBe(0)
 })

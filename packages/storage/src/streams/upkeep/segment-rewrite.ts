@@ -4,21 +4,21 @@
  */
 import { DiskFullError, present } from '@warren/kernel'
 import { writeAndSync } from '../files/log-directory.ts'
-import { type Boundary, type Mark, markAfter, markAt } from '../files/mark.ts'
+import { type Boundary, type SeekPoint, seekPointAfter, seekPointAt } from '../files/seek-point.ts'
 import { StreamSegment, segmentHeader } from '../files/segment.ts'
-import { encodeMarks } from '../files/segment-index.ts'
+import { encodeSeekPoints } from '../files/segment-index.ts'
 import type { LogCore } from '../log/log-core.ts'
 
 /** Collects the content of the new segment. Added buffers must stay unchanged until `write` has resolved. */
 export class SegmentOutput {
-  readonly marks: Mark[] = []
-  end: Mark
+  readonly points: SeekPoint[] = []
+  end: SeekPoint
   readonly #intervalBytes: number
   readonly #write: (buffers: Buffer[], position: number) => Promise<void>
   #buffers: Buffer[]
   #writtenBytes = 0
 
-  constructor(core: LogCore, start: Mark, write: (buffers: Buffer[], position: number) => Promise<void>) {
+  constructor(core: LogCore, start: SeekPoint, write: (buffers: Buffer[], position: number) => Promise<void>) {
     this.end = start
     this.#intervalBytes = core.directory.shared.indexIntervalBytes
     this.#write = write
@@ -27,20 +27,20 @@ export class SegmentOutput {
 
   addChunk(chunk: Buffer): void {
     this.#buffers.push(chunk)
-    this.end = markAfter(chunk, 0, this.end.position)
-    if (this.end.position - (this.marks.at(-1)?.position ?? 0) >= this.#intervalBytes) this.markEnd()
+    this.end = seekPointAfter(chunk, 0, this.end.position)
+    if (this.end.position - (this.points.at(-1)?.position ?? 0) >= this.#intervalBytes) this.addEndPoint()
   }
 
-  /** Carries damaged bytes over, with a mark after them, so that reads find the same range. */
+  /** Carries damaged bytes over, with a seek point after them, so that reads find the same range. */
   addDamage(bytes: Buffer, end: Boundary): void {
-    this.markEnd()
+    this.addEndPoint()
     this.#buffers.push(bytes)
-    this.end = markAt(end, this.end.position + bytes.length)
-    this.markEnd()
+    this.end = seekPointAt(end, this.end.position + bytes.length)
+    this.addEndPoint()
   }
 
-  markEnd(): void {
-    if (this.marks.at(-1) !== this.end) this.marks.push(this.end)
+  addEndPoint(): void {
+    if (this.points.at(-1) !== this.end) this.points.push(this.end)
   }
 
   async write(): Promise<void> {
@@ -73,7 +73,7 @@ export async function rewriteSegments(
     const isStale = truncations !== directory.truncations || sources.some((source) => source.isGone)
     if (output?.end.index !== last.end.index || isStale) return
     segment.end = output.end
-    await directory.disk.replaceFile(segment.fileName('index'), encodeMarks(output.marks, directory.shared.crc32))
+    await directory.disk.replaceFile(segment.fileName('index'), encodeSeekPoints(output.points, directory.shared.crc32))
     await directory.disk.rename(temporary, segment.fileName('segment'))
     isReplaced = true
     await replace(core, sources, segment)
@@ -98,7 +98,7 @@ async function writeTemporary(
         return shared.writes.run(() => writeAndSync(file, buffers, position))
       })
       if (!(await fill(output))) return undefined
-      output.markEnd()
+      output.addEndPoint()
       await output.write()
       return output
     } finally {

@@ -4,7 +4,7 @@
  * READBACK-4 A segment that a repair or compaction has rewritten is read again, and so is the whole log after a truncation.
  */
 import type { LogVerification } from '../../log-verification.ts'
-import type { Mark } from '../files/mark.ts'
+import type { SeekPoint } from '../files/seek-point.ts'
 import type { StreamSegment } from '../files/segment.ts'
 import { isDamage, scan } from '../files/segment-scan.ts'
 import type { LogCore } from '../log/log-core.ts'
@@ -12,7 +12,7 @@ import type { LogCore } from '../log/log-core.ts'
 export class StreamVerification implements LogVerification {
   readonly #core: LogCore
   /** How far each segment has been read. A rewritten segment is a new object (READBACK-4). */
-  #verified = new WeakMap<StreamSegment, Mark>()
+  #verified = new WeakMap<StreamSegment, SeekPoint>()
   #truncations: number
 
   constructor(core: LogCore) {
@@ -44,7 +44,7 @@ export class StreamVerification implements LogVerification {
     return this.#core.isPaused || this.#truncations !== this.#core.directory.truncations
   }
 
-  #verifiedIn(segment: StreamSegment): Mark {
+  #verifiedIn(segment: StreamSegment): SeekPoint {
     return this.#verified.get(segment) ?? segment.start
   }
 

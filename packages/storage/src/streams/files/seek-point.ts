@@ -8,19 +8,19 @@ export interface Boundary {
 }
 
 /** A boundary and its position in a segment file. */
-export interface Mark extends Boundary {
+export interface SeekPoint extends Boundary {
   readonly position: number
 }
 
 /** A condition that is false up to some boundary of a log and true from there on. */
 export type IsPast = (boundary: Boundary) => boolean
 
-export function markAt({ index, offset, timeMs }: Boundary, position: number): Mark {
+export function seekPointAt({ index, offset, timeMs }: Boundary, position: number): SeekPoint {
   return { index, offset, timeMs, position }
 }
 
-/** The mark after the chunk at `at` in `buffer`, which starts at `position` in its file. */
-export function markAfter(buffer: Buffer, at: number, position: number): Mark {
+/** The seek point after the chunk at `at` in `buffer`, which starts at `position` in its file. */
+export function seekPointAfter(buffer: Buffer, at: number, position: number): SeekPoint {
   return {
     index: chunkEndIndex(buffer, at),
     offset: chunkEndOffset(buffer, at),
