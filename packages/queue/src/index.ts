@@ -14,7 +14,7 @@ export { MESSAGE_LOGGED, MESSAGE_REDELIVERED, MESSAGE_TIMED, messageMeta, metaBy
 export type { MessageRun } from './messages/message-run.ts'
 export { MessageTable } from './messages/message-table.ts'
 export { DEFAULT_PRIORITY, priorityLevel, STRICT_PRIORITY_MAX } from './messages/priority-levels.ts'
-export { DurableMarks } from './mirror/durable-marks.ts'
+export { DurableIndex } from './mirror/durable-index.ts'
 export { IndexRuns } from './mirror/index-runs.ts'
 export { MirrorProgress } from './mirror/mirror-progress.ts'
 export { type ProducerNote, producerKey, producerText, readProducerNote } from './mirror/producer-note.ts'

@@ -25,8 +25,8 @@ export async function dropFromLog(options: DropOptions, dropped: NonNullable<Los
     // The notes of another queue with this uid would mislead the winning side's queue.
     const notes = isOtherQueue === true ? forgetNotes(messageLog, uid, queue.notes, () => true) : queue.notes
     const isKept = metadata.queueByUid(uid) !== undefined
-    const marked = isKept ? asPartial(messageLog, uid, { ...queue, notes }, queue.lastEpoch) : { ...queue, notes } // POSITION-2
-    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, marked, from, messageLog), from)
+    const noted = isKept ? asPartial(messageLog, uid, { ...queue, notes }, queue.lastEpoch) : { ...queue, notes } // POSITION-2
+    const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, noted, from, messageLog), from)
     if (isKept) recovered.set(uid, remaining)
     else {
       messageLog.releaseQueue(uid)

@@ -127,7 +127,7 @@ describe('a log that the node no longer needs', () => {
 
   test('stays, and can be removed later, if the node gets the replica back first', async () => {
     const { diverged, directory, place, settle, hasLog, sent } = await withLog()
-    diverged.isMarked = () => true
+    diverged.has = () => true
     place(ELSEWHERE)
     place({ ...ALONE, epoch: 3 })
     await settle()
@@ -137,9 +137,9 @@ describe('a log that the node no longer needs', () => {
     expect(hasLog()).toBe(false)
   })
 
-  test("is compared with the leader's and saved first if it is marked, with a retry after 30 s (DIVERGED-2)", async () => {
+  test("is compared with the leader's and saved first if it is diverged, with a retry after 30 s (DIVERGED-2)", async () => {
     const { diverged, place, tick, hasLog, sent, receive, log } = await withLog()
-    diverged.isMarked = () => true
+    diverged.has = () => true
     const reply = (result) => receive({ kind: 'reply', id: sent.pop().id, result }, { epoch: 0 })
     place(ELSEWHERE)
     await tick()
@@ -155,7 +155,7 @@ describe('a log that the node no longer needs', () => {
 
   test('stays if the node gets the replica back while it is being compared', async () => {
     const { diverged, place, tick, hasLog, sent, receive } = await withLog()
-    diverged.isMarked = () => true
+    diverged.has = () => true
     place(ELSEWHERE)
     await tick()
     place({ ...ELSEWHERE, parted: ['a'] })

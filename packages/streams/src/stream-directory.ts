@@ -282,7 +282,7 @@ export class StreamDirectory implements StreamPlugin {
   }
 
   /**
-   * The conditions are those of `UnclaimedMessages`. A marked log is saved first (DIVERGED-2 in diverged-streams.ts).
+   * The conditions are those of `UnclaimedMessages`. A diverged log is saved first (DIVERGED-2 in diverged-streams.ts).
    */
   #releaseIfUnneeded(hosted: HostedStream): void {
     const { metadata, leadership, network, diverged } = this.#node
@@ -293,10 +293,10 @@ export class StreamDirectory implements StreamPlugin {
       const name = diverged.nameOf(uid) ?? diverged.placeholderFor(uid, metadata.current)
       if (name !== undefined) this.#release(hosted, (isUnneeded) => replica.save(name, 0, isUnneeded))
       else if (!metadata.current.mayBeDeclaredLater(uid)) this.#release(hosted)
-    } else if (network.isOpen(record.leader) && !(record.state === 'down' && diverged.isMarked(uid))) {
+    } else if (network.isOpen(record.leader) && !(record.state === 'down' && diverged.has(uid))) {
       this.#release(
         hosted,
-        diverged.isMarked(uid) ? (isUnneeded) => this.#saveDiverged(hosted, record, isUnneeded) : undefined,
+        diverged.has(uid) ? (isUnneeded) => this.#saveDiverged(hosted, record, isUnneeded) : undefined,
       )
     }
   }

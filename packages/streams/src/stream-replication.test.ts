@@ -390,7 +390,7 @@ test('messages that only a lost history confirmed are republished once (STREAM-6
   await cluster.seconds(2)
   for (const node of 'abe') expect(await cluster.read(node)).toBe('0:x 1:y 2:lost1 3:lost2')
   const { diverged } = cluster.queues.node('a').streams
-  expect([diverged.files(), diverged.isMarked(cluster.uid)]).toEqual([[], false])
+  expect([diverged.files(), diverged.has(cluster.uid)]).toEqual([[], false])
 })
 
 test('a stream that only the lost history had is republished into the stream of its name (STREAM-6)', async () => {
@@ -451,22 +451,18 @@ test.each(OTHER_STREAMS)(
     await cluster.seconds(4)
     const { diverged } = cluster.queues.node('c').streams
     const saved = await Promise.all(diverged.files().map((file) => diverged.read(file)))
-    expect([await cluster.read('c'), cluster.syncSet('a'), diverged.isMarked(cluster.uid)]).toEqual([
-      '0:ours',
-      'abc',
-      false,
-    ])
+    expect([await cluster.read('c'), cluster.syncSet('a'), diverged.has(cluster.uid)]).toEqual(['0:ours', 'abc', false])
     expect(saved.map(({ stream, chunks }) => [stream, chunks.includes('them')])).toMatchObject([[identity, true]])
   },
 )
 
-test('a log stays marked if the node crashes just after it has forgotten the lost history (DIVERGED-1)', async () => {
+test('a log stays diverged if the node crashes just after it has forgotten the lost history (DIVERGED-1)', async () => {
   const cluster = await StreamCluster.open('a')
   await loseHistory(cluster, 'a')
   const data = cluster.queues.node('a').dataDisk
   await DivergedStreams.open(data, [cluster.uid])
   await forgetHistory(data)
-  expect((await DivergedStreams.open(data, [cluster.uid])).isMarked(cluster.uid)).toBe(true)
+  expect((await DivergedStreams.open(data, [cluster.uid])).has(cluster.uid)).toBe(true)
 })
 
 test('saved chunks stay on disk if their republishing fails (DIVERGED-3)', async () => {

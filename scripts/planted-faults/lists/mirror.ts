@@ -93,8 +93,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     name: 'mirror/acknowledges-before-the-sync',
     rules: ['REPLICA-1'],
     file: 'packages/broker/src/queues/mirror/replica-parts/replica-acknowledgements.ts',
-    original: 'this.#marks.mark(this.#requiredSequence, this.#receivedIndex)',
-    faulty: 'this.#marks.mark(0, this.#receivedIndex)',
+    original: 'this.#durable.add(this.#requiredSequence, this.#receivedIndex)',
+    faulty: 'this.#durable.add(0, this.#receivedIndex)',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
   {

@@ -373,10 +373,10 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: 'packages/streams/src/stream-replication.test.ts',
   },
   {
-    name: 'stream/mark-of-a-lost-history-is-not-stored',
+    name: 'stream/diverged-log-is-not-recorded',
     rules: ['DIVERGED-1'],
     file: 'packages/streams/src/salvage/diverged-streams.ts',
-    original: 'await diverged.#writeMarks() // DIVERGED-1',
+    original: 'await diverged.#writeLogs() // DIVERGED-1',
     faulty: '',
     test: 'packages/streams/src/stream-replication.test.ts',
   },

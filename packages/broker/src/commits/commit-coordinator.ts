@@ -29,7 +29,7 @@ import {
   UNKNOWN,
 } from './commit-protocol.ts'
 import type { PreparedPart } from './prepared-part.ts'
-import { mayHaveSplitSince } from './split-mark.ts'
+import { mayHaveSplitSince } from './split-version.ts'
 
 /** DECIDE-3. A tick is a second, so this is four times as long as the client's node repeats a commit. */
 export const REMEMBERED_TICKS = 120

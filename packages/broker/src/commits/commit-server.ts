@@ -39,7 +39,7 @@ import {
   UNSENT,
 } from './commit-protocol.ts'
 import { PreparedPart } from './prepared-part.ts'
-import { splitMark } from './split-mark.ts'
+import { splitVersion } from './split-version.ts'
 
 /** Sends a request to the coordinator of a stream's consumer groups. */
 interface GroupRequests {
@@ -298,7 +298,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
 
   #commit(queue: CommitQueue, request: CommitRequest, done: Answered): void {
     const others = request.others.map(([uid]) => uid)
-    const head = { attempt: request.attempt, coordinator: queue.uid, others, splits: splitMark(this.metadata) }
+    const head = { attempt: request.attempt, coordinator: queue.uid, others, splits: splitVersion(this.metadata) }
     const part = PreparedPart.admit(this.#directory, queue, request.id, head, request.own)
     if (typeof part !== 'string') {
       const coordinator = this.#addCoordinator(part)

@@ -35,7 +35,7 @@ import {
   tallyPrepares,
   UNSENT,
 } from './commit-protocol.ts'
-import { mayHaveSplitSince, splitMark } from './split-mark.ts'
+import { mayHaveSplitSince, splitVersion } from './split-version.ts'
 
 /** A leader change, or the end of another commit, removes these obstacles. */
 const TEMPORARY: ReadonlySet<Refused['obstacle']> = new Set(['unavailable', 'busy'])
@@ -91,7 +91,7 @@ export class TwoPhaseCommit {
     this.#id = id
     this.#done = done
     this.#isGroup = terms.isGroup
-    this.#splits = splitMark(dependencies.metadata)
+    this.#splits = splitVersion(dependencies.metadata)
     this.#hasPublishes = commit.publishes.some(({ targets }) => targets.length > 0)
 
     const parts = partsOf(dependencies.directory, commit, this.#hasPublishes)

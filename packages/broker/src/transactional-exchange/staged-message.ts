@@ -30,10 +30,10 @@ type BufferSource = Parameters<typeof withBuffer>[0]
 const CONTINUATION = 'continued'
 
 /**
- * The targets are an array of names, whose last item is an array of this mark and the uids. Earlier versions read that
+ * The targets are an array of names, whose last item is an array of this tag and the uids. Earlier versions read that
  * item as one more name, and the reserved prefix ensures that no queue has it.
  */
-const UIDS_MARK = 'amq.uids'
+const UIDS_TAG = 'amq.uids'
 
 /** Entries of earlier versions have no uid. */
 export type StagedTarget = readonly [name: QueueName, uid?: QueueUid]
@@ -134,7 +134,7 @@ export function queuesOf(
 }
 
 export function encodeTargets(queues: readonly QueueRecord[]): string {
-  return JSON.stringify([...queues.map(({ name }) => name), [UIDS_MARK, ...queues.map(({ uid }) => uid)]])
+  return JSON.stringify([...queues.map(({ name }) => name), [UIDS_TAG, ...queues.map(({ uid }) => uid)]])
 }
 
 export function parseTargets(text: string): readonly StagedTarget[] | undefined {

@@ -133,7 +133,7 @@ class Scenario {
     const { cluster, ledger } = this
     const { uid } = this.queueOn('d')
     const isRepublished = ({ salvager, streams: { diverged } }) =>
-      salvager.facts().length === 0 && !diverged.isMarked(uid) && diverged.files().length === 0
+      salvager.facts().length === 0 && !diverged.has(uid) && diverged.files().length === 0
     await this.until('all is republished', () => cluster.areServing() && cluster.hosts.every(isRepublished))
     await this.until('no replica moves', () => this.queueOn('d').move === undefined)
     await cluster.pass(100)

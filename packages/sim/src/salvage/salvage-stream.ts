@@ -214,5 +214,5 @@ function append(stream: Stream, publisher: string, id: number, text: string): vo
 /** Whether the node has republished all stream messages that it saved on the losing side of a partition. */
 export function isRepublished({ streams }: SimBroker): boolean {
   if (streams.diverged.files().length > 0) return false
-  return [...streams.store.names].every((name) => !streams.diverged.isMarked(Number(name) as never))
+  return [...streams.store.names].every((name) => !streams.diverged.has(Number(name) as never))
 }

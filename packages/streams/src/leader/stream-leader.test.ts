@@ -18,7 +18,7 @@ function builderOf(...texts: string[]): ChunkBuilder {
 
 /** Node a leads with `inherited` messages from an earlier epoch, each in its own chunk. */
 async function leading(more = {}, inherited = '') {
-  const node = { ...fakeNode(), turn: { hurry() {} }, diverged: { isMarked: () => false, nameOf: () => undefined } }
+  const node = { ...fakeNode(), turn: { hurry() {} }, diverged: { has: () => false, nameOf: () => undefined } }
   node.store = await StreamStore.open({ ...node, disk: new MemoryDisk(), onFailure: (error) => Promise.reject(error) })
   const { network } = node
   const replica = new LocalReplica(node, 7)

@@ -101,7 +101,7 @@ export class StreamLeader implements TimedLeader {
     this.#rescue = new DamageRescue(node, this, this.#feeds)
 
     // STREAM-5. An earlier leader may have confirmed the whole inherited log, so all of it waits to be committed.
-    this.#markEnd()
+    this.#addCommitPoint()
     replica.becomeCurrent(log, 0)
 
     replica.onSynced = () => {
@@ -206,7 +206,7 @@ export class StreamLeader implements TimedLeader {
     }
 
     this.log.append(builder, this.#epochId)
-    this.#markEnd()
+    this.#addCommitPoint()
     this.#node.slowPeers.lateness.sent(this, this.log.endIndex, this.log.endIndex, this.#changes)
   }
 
@@ -219,7 +219,7 @@ export class StreamLeader implements TimedLeader {
       timeMs: this.log.nextTimeMs(timeMs),
     }
     this.log.appendChunks(builder.seal({ epoch: this.#epochId, ...position }, this.#node.crc32))
-    this.#markEnd()
+    this.#addCommitPoint()
   }
 
   nextSession(): number {
@@ -331,7 +331,7 @@ export class StreamLeader implements TimedLeader {
   }
 
   /** The log's end becomes a possible commit point. */
-  #markEnd(): void {
+  #addCommitPoint(): void {
     const { endIndex, endOffset, lastChunkOffset } = this.log
     const gaps = gapsOf(this.log.tracking)
     const previous = this.#uncommitted.at(-1)?.point

@@ -39,13 +39,13 @@ function setUp(facts = {}) {
   const store = { openLog: vi.fn(async () => log), remove: recorded('remove'), setAside: recorded('setAside') }
   const saved = []
   const diverged = {
-    marked: false,
-    isMarked: () => diverged.marked,
+    isDiverged: false,
+    has: () => diverged.isDiverged,
     compared: () => {},
     whileSaving: (_uid, save) => save(),
     nameOf: () => undefined,
     cutOnce: async () => {},
-    unmark: recorded('unmark'),
+    release: recorded('release'),
     save: async (_stream, fork, chunks) => saved.push(`${fork.offset}:${textsOf(chunks)}`),
   }
   const node = { ...fakeNode(), store, diverged, released: { forget() {} }, turn: { hurry: vi.fn() } }
@@ -229,17 +229,17 @@ describe("matching the leader's log (STREAM-1)", () => {
     expect([calls, saved.length]).toEqual([expected, savedChunks])
   })
 
-  test('a marked log saves its tail with the place of the fork, and stays if the session has ended (STREAM-6)', async () => {
+  test('a diverged log saves its tail with the place of the fork, and stays if the session has ended (STREAM-6)', async () => {
     const { node, replica, calls, saved } = setUp()
-    node.diverged.marked = true
+    node.diverged.isDiverged = true
     await replica.match(leaderTo(8), () => false)
     await replica.save(replica.record, 10)
     expect([calls, saved, node.log.warn.mock.calls.length]).toEqual([[], ['8:8', '8:9'], 1])
   })
 
-  test('a marked log saves what its retention has left of its tail', async () => {
+  test('a diverged log saves what its retention has left of its tail', async () => {
     const { node, replica, calls, saved } = setUp({ firstIndex: 8 })
-    node.diverged.marked = true
+    node.diverged.isDiverged = true
 
     await replica.match(leaderTo(3), () => true)
 
@@ -247,9 +247,9 @@ describe("matching the leader's log (STREAM-1)", () => {
     expect(calls).toEqual(['reset'])
   })
 
-  test('a marked log stays if its tail could not be read to the end (TAIL-1)', async () => {
+  test('a diverged log stays if its tail could not be read to the end (TAIL-1)', async () => {
     const { node, replica, calls } = setUp({ reader: ({ index }) => ({ nextIndex: index, read() {}, close() {} }) })
-    node.diverged.marked = true
+    node.diverged.isDiverged = true
 
     await expect(replica.match(leaderTo(8), () => true)).rejects.toThrow('while it was being saved')
 
@@ -264,10 +264,10 @@ describe("matching the leader's log (STREAM-1)", () => {
     expect(await change.mock.results[0].value).toEqual([undefined, NOTHING_COMMITTED, 1])
   })
 
-  test('a removed log is closed for readers, and loses its mark last', async () => {
+  test('a removed log is closed for readers, and is released last', async () => {
     const { replica, calls } = await opened()
     await replica.remove()
-    expect([replica.log, replica.repair, calls]).toEqual([undefined, undefined, ['remove 7', 'unmark 7']])
+    expect([replica.log, replica.repair, calls]).toEqual([undefined, undefined, ['remove 7', 'release 7']])
   })
 })
 
@@ -314,15 +314,15 @@ describe('commits (STREAM-3)', () => {
     expect(await wakes(forgotten)).toBe(false)
   })
 
-  test('remove the mark of a log once, when all that it had is committed (DIVERGED-1)', async () => {
+  test('release a diverged log once, when all that it had is committed (DIVERGED-1)', async () => {
     const { node, replica, log, calls } = await opened({ syncedIndex: 20 })
-    node.diverged.marked = true
+    node.diverged.isDiverged = true
     replica.becomeCurrent(log, 0)
     for (const index of [9, 10, 11]) {
       replica.commit(point(index))
       await promisesSettled()
     }
-    expect(calls).toEqual(['commit 9', 'commit 10', 'unmark 7', 'commit 11'])
+    expect(calls).toEqual(['commit 9', 'commit 10', 'release 7', 'commit 11'])
   })
 })
 
@@ -415,10 +415,10 @@ describe('chunks for the repair of another replica', () => {
   })
 })
 
-describe('a marked log (DIVERGED-4)', () => {
+describe('a diverged log (DIVERGED-4)', () => {
   test.each([
     ['s', []],
-    ['other', ['reset', 'unmark 7']],
+    ['other', ['reset', 'release 7']],
   ])('of the stream %s is opened as the stream s after %j', async (name, changes) => {
     const { node, replica, calls } = setUp()
     node.diverged.nameOf = () => ({ uid: 7, vhost: '/', name, isUnchanged: true })
@@ -437,7 +437,7 @@ describe('a marked log (DIVERGED-4)', () => {
 
   test('counts as compared once it is current', async () => {
     const { node, replica, log } = await opened()
-    Object.assign(node.diverged, { marked: true, compared: vi.fn() })
+    Object.assign(node.diverged, { isDiverged: true, compared: vi.fn() })
     replica.becomeCurrent(log, 0)
     expect(node.diverged.compared).toHaveBeenCalledWith(7)
   })

@@ -53,9 +53,9 @@ export class LocalReplica {
   #tasks: Promise<void> = Promise.resolve()
   #waitingReaders = new Set<() => void>()
   /**
-   * For a marked log, the index that must be committed before the mark is removed (DIVERGED-1 in diverged-streams.ts).
+   * For a diverged log, the index that must be committed before the log is released (DIVERGED-1 in diverged-streams.ts).
    */
-  #markedEnd = Number.POSITIVE_INFINITY
+  #divergedEnd = Number.POSITIVE_INFINITY
   /** While the log is current, the index at which it has all confirmed chunks. */
   #completeAtIndex = Number.POSITIVE_INFINITY
   /** The committed end offset for which the readers were last woken, or -1 if the next commit must wake them. */
@@ -109,7 +109,7 @@ export class LocalReplica {
     if (this.record === undefined || isSameQueue(former, this.record)) return log
     this.#isReplacing = true // DIVERGED-4. The log stays hidden if saving it fails.
     await this.#discard(log, await this.#saveFrom(log, former, 0, () => true), true)
-    await this.#node.diverged.unmark(this.uid)
+    await this.#node.diverged.release(this.uid)
     return log
   }
 
@@ -183,7 +183,7 @@ export class LocalReplica {
     if (common >= log.endIndex && !isOutdated) return
     // A leader lacks committed chunks only if it has lost data. Below its first index, it may just not know their epochs.
     const isLost = this.#hasCommittedFrom(log, common) && common >= leader.firstIndex
-    const salvaged = isLost || this.#node.diverged.isMarked(this.uid) ? this.record : undefined
+    const salvaged = isLost || this.#node.diverged.has(this.uid) ? this.record : undefined
     const saved = salvaged === undefined ? needsNoSaving(common) : await this.save(salvaged, common, isWanted)
     await this.#distrustIfDamaged(log)
     const isWhole = isOutdated || common < log.commitIndex || common < log.firstIndex
@@ -282,7 +282,7 @@ export class LocalReplica {
     this.#repair = undefined
     await this.replace(() => this.#node.store.remove(this.#name))
     this.#node.released.forget(this.uid)
-    await this.#node.diverged.unmark(this.uid)
+    await this.#node.diverged.release(this.uid)
   }
 
   /** The log is a prefix of the current leader's from now on, and has all confirmed chunks at `completeAtIndex`. */
@@ -292,8 +292,8 @@ export class LocalReplica {
     this.isCompared ||= this.#hasCaughtUp(log)
     if (this.#isVerificationDue(log)) this.#verify(log)
     log.flush() // The previous epoch may have ended between an append and its flush.
-    if (!this.#node.diverged.isMarked(this.uid)) return
-    this.#markedEnd = log.endIndex
+    if (!this.#node.diverged.has(this.uid)) return
+    this.#divergedEnd = log.endIndex
     this.#node.diverged.compared(this.uid)
   }
 
@@ -393,9 +393,9 @@ export class LocalReplica {
     const { log } = this
     if (log === undefined || !this.isCurrent) return
     const index = Math.min(this.committed.index, log.syncedIndex)
-    if (index >= this.#markedEnd) {
-      this.#markedEnd = Number.POSITIVE_INFINITY
-      this.run(() => this.#node.diverged.unmark(this.uid))
+    if (index >= this.#divergedEnd) {
+      this.#divergedEnd = Number.POSITIVE_INFINITY
+      this.run(() => this.#node.diverged.release(this.uid))
     }
     if (index <= log.commitIndex) return
     log.commit(index)

@@ -2,7 +2,7 @@
  * Saves the end of a log to files before the log loses it (DIVERGED-2 in diverged-streams.ts).
  *
  * TAIL-1 Chunks are discarded only with a `Discardable`. A save yields one only if every readable chunk is in a file.
- * TAIL-2 If the disk has no space for a second copy, the chunks of a marked log are moved: its last part is saved and
+ * TAIL-2 If the disk has no space for a second copy, the chunks of a diverged log are moved: its last part is saved and
  * cut off, which frees the space for the part before it. No file is republished until the first part is saved too.
  */
 import { chunkFirstIndex, chunkFirstOffset, envelopeChecksum } from '@warren/codec'
@@ -68,7 +68,7 @@ class TailSaver {
       try {
         await this.#saveFrom(from)
       } catch (error) {
-        if (!(error instanceof DiskFullError) || partIndexes === 1 || !diverged.isMarked(stream.uid)) throw error
+        if (!(error instanceof DiskFullError) || partIndexes === 1 || !diverged.has(stream.uid)) throw error
         partIndexes = Math.ceil(partIndexes / 2) // TAIL-2
         continue
       }

@@ -21,7 +21,7 @@ function loseHistory(data: MemoryDisk, ...queues: object[]): Promise<void> {
 }
 
 /** The lost history had the stream 7, and the node also has a log of the stream 8. */
-async function marked() {
+async function withDivergedLogs() {
   const data = new MemoryDisk()
   await loseHistory(data, streamRecord())
   const diverged = await DivergedStreams.open(data, [7, 8])
@@ -29,46 +29,46 @@ async function marked() {
   return { data, diverged, disk: await data.subdirectory('kept-aside-streams') }
 }
 
-test('a mark keeps the name from the lost history through restarts and later histories, until it is removed', async () => {
-  const { data, diverged } = await marked()
-  expect([7, 8, 9].map((uid) => [diverged.isMarked(uid), diverged.nameOf(uid)])).toEqual([
+test('a record keeps the name from the lost history through restarts and later histories, until it is removed', async () => {
+  const { data, diverged } = await withDivergedLogs()
+  expect([7, 8, 9].map((uid) => [diverged.has(uid), diverged.nameOf(uid)])).toEqual([
     [true, NAME],
     [true, undefined],
     [false, undefined],
   ])
-  await diverged.unmark(8)
-  expect((await DivergedStreams.open(data, [7, 8])).isMarked(8)).toBe(false)
+  await diverged.release(8)
+  expect((await DivergedStreams.open(data, [7, 8])).has(8)).toBe(false)
   await loseHistory(data)
   expect((await DivergedStreams.open(data, [7])).nameOf(7)).toEqual(NAME)
 })
 
-test('a log stays marked while its mark cannot be removed from the disk (DIVERGED-4)', async () => {
-  const { data, diverged, disk } = await marked()
+test('a log stays diverged while its record cannot be removed from the disk (DIVERGED-4)', async () => {
+  const { data, diverged, disk } = await withDivergedLogs()
   vi.spyOn(disk, 'replaceFile').mockRejectedValueOnce(new Error('the disk is full'))
-  await expect(diverged.unmark(7)).rejects.toThrow('the disk is full')
+  await expect(diverged.release(7)).rejects.toThrow('the disk is full')
   expect(diverged.nameOf(7)).toEqual(NAME)
-  await diverged.unmark(7)
-  expect((await DivergedStreams.open(data, [7])).isMarked(7)).toBe(false)
+  await diverged.release(7)
+  expect((await DivergedStreams.open(data, [7])).has(7)).toBe(false)
 })
 
-test('a node without marked logs writes no marks', async () => {
+test('a node without diverged logs writes no file', async () => {
   const data = new MemoryDisk()
-  await (await DivergedStreams.open(data, [7])).unmark(7)
+  await (await DivergedStreams.open(data, [7])).release(7)
   await loseHistory(data)
   await DivergedStreams.open(data, [])
   expect(await (await data.subdirectory('kept-aside-streams')).list()).toEqual([])
 })
 
-test('marks are written one at a time', async () => {
-  const { diverged, disk } = await marked()
+test('records are written one at a time', async () => {
+  const { diverged, disk } = await withDivergedLogs()
   const replaceFile = vi.spyOn(disk, 'replaceFile').mockReturnValue(new Promise(() => {}))
-  for (const uid of [7, 8]) void diverged.unmark(uid)
+  for (const uid of [7, 8]) void diverged.release(uid)
   await promisesSettled()
   expect(replaceFile).toHaveBeenCalledOnce()
 })
 
 test('saved files survive a restart in the order of the log, until their removal is synced', async () => {
-  const { data, diverged, disk } = await marked()
+  const { data, diverged, disk } = await withDivergedLogs()
   const fork = { offset: 9, checksum: 1 }
   for (const offset of [10, 9]) await diverged.save(NAME, fork, chunkOf(offset, ['x\n']))
   const restarted = await DivergedStreams.open(data, [])
@@ -85,13 +85,13 @@ test('saved files survive a restart in the order of the log, until their removal
 })
 
 test.each(['{"formatVersion":2}\n', '{"formatVersion":1}x', ''])('the file %j is refused', async (text) => {
-  const { diverged, disk } = await marked()
+  const { diverged, disk } = await withDivergedLogs()
   await disk.replaceFile('7-0-1.chunks', Buffer.from(text))
   await expect(diverged.read('7-0-1.chunks')).rejects.toThrow('is damaged, or was written by a newer version')
 })
 
 async function startedWith(header: object, chunks: Buffer): Promise<DivergedStreams> {
-  const { data, disk } = await marked()
+  const { data, disk } = await withDivergedLogs()
   const line = `${JSON.stringify({ formatVersion: 1, ...NAME, ...header })}\n`
   await disk.replaceFile('7-0-1.chunks', Buffer.from(line), chunks)
   return DivergedStreams.open(data, [], crc32)
@@ -116,7 +116,7 @@ test('a file with a damaged chunk and without a summary counts as unreadable', a
 })
 
 test('a saved file records its fork, which all replicas of the lost history share', async () => {
-  const { diverged } = await marked()
+  const { diverged } = await withDivergedLogs()
   await diverged.save(NAME, { offset: 4, checksum: 9 }, chunkOf(4, ['x']))
   expect(diverged.sets.all()[0].stream.fork).toEqual({ offset: 4, checksum: 9 })
 })

@@ -2,12 +2,12 @@
  * The stream data of a node that was on the losing side of a partition, or that returns after a `force_boot`
  * (decision 0032). Its logs may hold confirmed messages that the surviving history lacks.
  *
- * DIVERGED-1 Every log is marked on disk before the lost history is forgotten. The mark stays until the surviving
+ * DIVERGED-1 Every log is recorded as diverged on disk before the lost history is forgotten. The record stays until the surviving
  * history has committed all that remains of the log.
- * DIVERGED-2 The chunks that a marked log loses are saved to files first.
+ * DIVERGED-2 The chunks that a diverged log loses are saved to files first.
  * DIVERGED-3 A file is removed only once its messages are committed again, at new offsets.
  * DIVERGED-4 A forced start can give one uid, and so one first epoch, to two streams (decision 0010). A log that is
- * marked as the other stream is saved, emptied and unmarked before any use.
+ * recorded as the other stream is saved, emptied and released before any use.
  * DIVERGED-6 Diverged histories of one lineage can give one id to two epochs. So the chunks of the epochs that began after
  * the divergence are saved and removed before any use of the log.
  */
@@ -20,7 +20,7 @@ import { isContents, isDeclaredAfterFork, parseObject, readLostHistory } from '@
 import { SavedSets, type SavedStream, summaryOf } from './saved-sets.ts'
 
 const DIRECTORY = 'kept-aside-streams'
-const MARKS_FILE = 'marks.json'
+const DIVERGED_LOGS_FILE = 'marks.json'
 const FORMAT_VERSION = 1
 const SUFFIX = '.chunks'
 const LINE_FEED = 0x0a
@@ -30,7 +30,7 @@ const HEADER_BYTES = 8_192
 export type StreamName = QueueIdentity & Pick<SavedStream, 'hadTarget'>
 
 /** The name is absent if the lost history did not have the stream. `isMoving`: see `beginMove`. */
-type Mark = Pick<StreamName, 'uid'> &
+type DivergedLog = Pick<StreamName, 'uid'> &
   Partial<Omit<SavedStream, 'fork' | 'summary'>> & {
     isMoving?: boolean
     /** As in `LostHistory`, until DIVERGED-6 has been carried out. */
@@ -42,9 +42,9 @@ type Mark = Pick<StreamName, 'uid'> &
 export class DivergedStreams {
   readonly sets = new SavedSets()
   readonly #disk: Disk
-  readonly #marks = new Map<QueueUid, Mark>()
+  readonly #logs = new Map<QueueUid, DivergedLog>()
   readonly #files = new Set<string>()
-  /** The marked logs that have been compared with a leader's since the start. */
+  /** The diverged logs that have been compared with a leader's since the start. */
   readonly #compared = new Set<QueueUid>()
   readonly #saving = new Set<QueueUid>()
   #lastWrite: Promise<unknown> = Promise.resolve()
@@ -70,77 +70,77 @@ export class DivergedStreams {
     const outdated = new Set(history.queues.flatMap(({ uid, isOutdated }) => (isOutdated === true ? uid : [])))
     for (const uid of uids) {
       if (outdated.has(uid)) continue // WIPED-5
-      // A log that is still marked has the chunks of the earlier history, which may need an operator (DIVERGED-5).
-      const earlier = diverged.#marks.get(uid)
+      // A log that is still diverged has the chunks of the earlier history, which may need an operator (DIVERGED-5).
+      const earlier = diverged.#logs.get(uid)
       if (earlier?.isMoving === true) continue // The rest of the log belongs to the files of that history.
       const sites = earlier?.sites ?? { promotions, wasStandby }
       const unnamed = history.isComplete ? { uid } : { uid, mayBeOmitted: true }
-      diverged.#marks.set(uid, {
+      diverged.#logs.set(uid, {
         ...(lost.get(uid) ?? earlier ?? unnamed),
         sites,
         divergedAt: divergedAt ?? earlier?.divergedAt,
       })
     }
-    await diverged.#writeMarks() // DIVERGED-1
+    await diverged.#writeLogs() // DIVERGED-1
     return diverged
   }
 
-  isMarked(uid: QueueUid): boolean {
-    return this.#marks.has(uid)
+  has(uid: QueueUid): boolean {
+    return this.#logs.has(uid)
   }
 
   /** DIVERGED-6. `cut` gets the Raft index of the divergence, unless the log has been cut already. */
   async cutOnce(uid: QueueUid, cut: (divergedAt: number) => Promise<void>): Promise<void> {
-    const mark = this.#marks.get(uid)
-    if (mark?.divergedAt === undefined) return
-    await cut(mark.divergedAt)
-    this.#marks.set(uid, { ...mark, divergedAt: undefined })
-    await this.#writeMarks().catch((error: unknown) => {
-      this.#marks.set(uid, mark)
+    const entry = this.#logs.get(uid)
+    if (entry?.divergedAt === undefined) return
+    await cut(entry.divergedAt)
+    this.#logs.set(uid, { ...entry, divergedAt: undefined })
+    await this.#writeLogs().catch((error: unknown) => {
+      this.#logs.set(uid, entry)
       throw error
     })
   }
 
-  /** The name that a marked stream had in the lost history. */
+  /** The name that a diverged stream had in the lost history. */
   nameOf(uid: QueueUid): StreamName | undefined {
-    const { vhost, name, isUnchanged } = this.#marks.get(uid) ?? {}
+    const { vhost, name, isUnchanged } = this.#logs.get(uid) ?? {}
     return vhost === undefined || name === undefined ? undefined : { uid, vhost, name, isUnchanged }
   }
 
   /** The empty name under which a log is saved if neither history can name its stream, and it may be the last copy. */
   placeholderFor(uid: QueueUid, winner: Metadata): StreamName | undefined {
-    const mayBeLastCopy = this.#marks.get(uid)?.mayBeOmitted === true && isDeclaredAfterFork(winner, uid)
+    const mayBeLastCopy = this.#logs.get(uid)?.mayBeOmitted === true && isDeclaredAfterFork(winner, uid)
     return mayBeLastCopy ? { uid, vhost: '' as VhostName, name: '' as QueueName } : undefined
   }
 
-  /** The marked logs of known streams whose lost chunks may not have been saved yet. */
+  /** The diverged logs of known streams whose lost chunks may not have been saved yet. */
   uncompared(): readonly SavedStream[] {
-    return [...this.#marks.values()].flatMap(({ uid, lost }) => {
+    return [...this.#logs.values()].flatMap(({ uid, lost }) => {
       const name = this.#compared.has(uid) ? undefined : this.nameOf(uid)
       return name === undefined ? [] : { ...name, lost }
     })
   }
 
-  /** Called when a marked log has become a prefix of its leader's. */
+  /** Called when a diverged log has become a prefix of its leader's. */
   compared(uid: QueueUid): void {
     this.#compared.add(uid)
     this.#endMove(uid)
   }
 
   isSaving(uid: QueueUid): boolean {
-    return this.#saving.has(uid) || this.#marks.get(uid)?.isMoving === true
+    return this.#saving.has(uid) || this.#logs.get(uid)?.isMoving === true
   }
 
   /** TAIL-2. The log counts as being saved, also after a restart, until it has been saved or compared. */
   async beginMove(uid: QueueUid): Promise<void> {
-    const mark = this.#marks.get(uid)
-    if (mark !== undefined) mark.isMoving = true
-    await this.#writeMarks()
+    const entry = this.#logs.get(uid)
+    if (entry !== undefined) entry.isMoving = true
+    await this.#writeLogs()
   }
 
   #endMove(uid: QueueUid): void {
-    const mark = this.#marks.get(uid)
-    if (mark?.isMoving === true) mark.isMoving = false
+    const entry = this.#logs.get(uid)
+    if (entry?.isMoving === true) entry.isMoving = false
   }
 
   /** No file of the stream is discarded or republished while `save` runs, because its files are only complete together. */
@@ -151,13 +151,13 @@ export class DivergedStreams {
     return value
   }
 
-  /** The mark stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
-  async unmark(uid: QueueUid): Promise<void> {
-    const mark = this.#marks.get(uid)
-    if (mark === undefined) return
-    this.#marks.delete(uid)
-    await this.#writeMarks().catch((error: unknown) => {
-      this.#marks.set(uid, mark)
+  /** The record stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
+  async release(uid: QueueUid): Promise<void> {
+    const entry = this.#logs.get(uid)
+    if (entry === undefined) return
+    this.#logs.delete(uid)
+    await this.#writeLogs().catch((error: unknown) => {
+      this.#logs.set(uid, entry)
       throw error
     })
   }
@@ -175,7 +175,7 @@ export class DivergedStreams {
   ): Promise<string> {
     const index = String(chunkFirstIndex(chunks)).padStart(16, '0')
     const file = `${uid}-${index}-${chunkEpoch(chunks)}${SUFFIX}`
-    const { lost, sites, declaration } = this.#marks.get(uid) ?? {}
+    const { lost, sites, declaration } = this.#logs.get(uid) ?? {}
     const summary = summaryOf(chunks)
     const saved: SavedStream = {
       uid,
@@ -227,9 +227,9 @@ export class DivergedStreams {
       this.sets.hasUnreadable ||= !isIndexed
     }
 
-    const bytes = await this.#disk.readFile(MARKS_FILE)
-    const marks = bytes === undefined ? [] : (versioned(MARKS_FILE, bytes)['marks'] as readonly Mark[])
-    for (const mark of marks) this.#marks.set(mark.uid, mark)
+    const bytes = await this.#disk.readFile(DIVERGED_LOGS_FILE)
+    const logs = bytes === undefined ? [] : (versioned(DIVERGED_LOGS_FILE, bytes)['marks'] as readonly DivergedLog[])
+    for (const entry of logs) this.#logs.set(entry.uid, entry)
   }
 
   async #index(file: string, crc32: ChunkCrc32): Promise<boolean> {
@@ -252,10 +252,10 @@ export class DivergedStreams {
   }
 
   /** Writes run one at a time, because they share a temporary file. */
-  #writeMarks(): Promise<void> {
+  #writeLogs(): Promise<void> {
     const write = async (): Promise<void> => {
-      const json = JSON.stringify({ formatVersion: FORMAT_VERSION, marks: [...this.#marks.values()] })
-      await this.#disk.replaceFile(MARKS_FILE, Buffer.from(json))
+      const json = JSON.stringify({ formatVersion: FORMAT_VERSION, marks: [...this.#logs.values()] })
+      await this.#disk.replaceFile(DIVERGED_LOGS_FILE, Buffer.from(json))
     }
     const written = this.#lastWrite.then(write, write)
     this.#lastWrite = written

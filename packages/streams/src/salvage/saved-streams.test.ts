@@ -68,7 +68,7 @@ describe('the list of copies', () => {
     expect([...saved.copies(uid)]).toMatchObject(Array(count).fill({ kind: 'stream', queue: 's', messages: 2 }))
   })
 
-  test("includes a marked log of a known stream until it has been compared with the leader's", async () => {
+  test("includes a diverged log of a known stream until it has been compared with the leader's", async () => {
     const disk = new MemoryDisk()
     const metadata = {
       sites: { promotions: 0 },

@@ -699,7 +699,7 @@ describe('a replica with messages beyond the range of their epoch', () => {
   })
 })
 
-test('a log is marked before a new message leaves a hole in it, until the hole is filled (POSITION-2)', () => {
+test('a log is marked as partial before a new message leaves a hole in it, until the hole is filled (POSITION-2)', () => {
   const { replica, log, open, receive } = scripted()
   open([1])
   receive(2)

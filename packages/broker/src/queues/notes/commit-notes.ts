@@ -15,7 +15,7 @@ export interface CommitHead {
   readonly epoch?: number | undefined
   /** Only on the coordinator, where this head is the decision: the queues that may not have applied their parts. */
   readonly others?: readonly QueueUid[]
-  /** Only on the coordinator: the `splitMark` at the start of the attempt. Earlier versions stored none. */
+  /** Only on the coordinator: the `splitVersion` at the start of the attempt. Earlier versions stored none. */
   readonly splits?: string
   /** Only on the coordinator: a queue may have discarded its part, so the commit must not be reported as successful. */
   readonly isIncomplete?: true

@@ -110,10 +110,10 @@ export class QueueNotes implements TurnMember {
   /** This node leads the queue in `epoch`, or follows its leader. `isWhole`: it has all messages of the leader. */
   enterEpoch(epoch: Epoch, isWhole: boolean): void {
     this.#epoch = epoch
-    const markedEpoch = this.#markedEpoch
-    if (isWhole && epoch > markedEpoch) this.markWhole()
+    const partialEpoch = this.#partialEpoch
+    if (isWhole && epoch > partialEpoch) this.markWhole()
     else this.markPartial(this.get(NOTES.partial))
-    if (isWhole && epoch === markedEpoch)
+    if (isWhole && epoch === partialEpoch)
       this.unprovenIndex = this.#dependencies.messageLog.lastEntryOf(this.#uid).index
   }
 
@@ -124,12 +124,12 @@ export class QueueNotes implements TurnMember {
   }
 
   /** POSITION-2. Without `text`, the note no longer has the position at which the log was whole (POSITION-8). */
-  markPartial(text = String(this.#markedEpoch)): void {
+  markPartial(text = String(this.#partialEpoch)): void {
     this.unprovenIndex = Number.POSITIVE_INFINITY
     if (this.#isLogged) this.set(NOTES.partial, text)
   }
 
-  get #markedEpoch(): number {
+  get #partialEpoch(): number {
     return Number.parseInt(this.get(NOTES.partial) ?? '0', 10)
   }
 

@@ -6,20 +6,20 @@ import { isCause, parseJson } from '@warren/kernel'
 import type { PartFailure } from '../../confirm-parts.ts'
 
 /** No text of a limit begins with this character. */
-const CAUSE_MARK = '\0'
+const CAUSE_PREFIX = '\0'
 
 /** The capabilities of the cluster that decide what the other node understands. */
 export type FailureFormat = (capability: 'namesRefusalCauses' | 'namesExceededLimits') => boolean
 
 export function encodeFailure({ cause, limit = '', queue }: PartFailure, has: FailureFormat): string {
-  if (has('namesRefusalCauses')) return CAUSE_MARK + JSON.stringify([cause, limit, queue?.vhost, queue?.name])
+  if (has('namesRefusalCauses')) return CAUSE_PREFIX + JSON.stringify([cause, limit, queue?.vhost, queue?.name])
   return has('namesExceededLimits') ? limit : ''
 }
 
 export function decodeFailure(text: string): PartFailure {
-  if (!text.startsWith(CAUSE_MARK)) return { cause: 'unreported', limit: text === '' ? undefined : text }
+  if (!text.startsWith(CAUSE_PREFIX)) return { cause: 'unreported', limit: text === '' ? undefined : text }
 
-  const parsed = parseJson(text.slice(CAUSE_MARK.length))
+  const parsed = parseJson(text.slice(CAUSE_PREFIX.length))
   const [cause, limit, vhost, name]: readonly unknown[] = parsed.ok && Array.isArray(parsed.value) ? parsed.value : []
   return {
     cause: isCause(cause) ? cause : 'unreported',

@@ -34,15 +34,15 @@ const NO_MAINTENANCE = done({ warnings: ['nothing was changed: a standby node ha
 const NO_QUORUM = refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues')
 
 /**
- * The node is marked in the metadata first, so queue leaders move to in-sync mirrors before the clients are
- * disconnected. If the mark cannot be committed, the node keeps serving. Idempotent.
+ * The node is recorded as draining in the metadata first, so queue leaders move to in-sync mirrors before the clients are
+ * disconnected. If that change cannot be committed, the node keeps serving. Idempotent.
  */
 async function drain(context: AppContext): Promise<ControlReply> {
   const { app, log } = context
   if (app.isStandby) return NO_MAINTENANCE
 
   await beforeDrain(context)
-  const refusal = await mark(context, true)
+  const refusal = await setDraining(context, true)
   if (refusal !== undefined) return refusal
   const connections = app.closeToClients()
   const { queues, omittedCount } = await criticalQueues(context, 'mirrored')
@@ -62,7 +62,7 @@ async function drain(context: AppContext): Promise<ControlReply> {
 async function revive(context: AppContext): Promise<ControlReply> {
   if (context.app.isStandby) return NO_MAINTENANCE
 
-  const refusal = await mark(context, false)
+  const refusal = await setDraining(context, false)
   if (refusal !== undefined) return refusal
   const opened = await context.app.openToClients()
   if (!opened.ok) return refused(opened.error.text)
@@ -70,7 +70,7 @@ async function revive(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-async function mark({ app, node }: AppContext, isDraining: boolean): Promise<Failure | undefined> {
+async function setDraining({ app, node }: AppContext, isDraining: boolean): Promise<Failure | undefined> {
   const { incarnation } = app
   const outcome = await app.propose({ kind: 'setDraining', node: node.id, incarnation, isDraining })
   return outcome.ok ? undefined : changeRefused(outcome.error)

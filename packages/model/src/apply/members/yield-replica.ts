@@ -59,8 +59,8 @@ function yielded(state: MetadataState, queue: QueueRecord, command: YieldReplica
   // YIELD-3. An outdated replica is complete only by the evidence of this node's disk, so the two must not both be listed.
   const listed = queue.yielded ?? []
   const isReplaced = isNew && !listed.includes(to)
-  const marks = { yielded: isReplaced ? listed : [...listed, state.sharedId(node)], mirrorsChangedAt: index }
-  const left = { ...queue, ...marks, quorum: without(quorum, node) }
+  const changes = { yielded: isReplaced ? listed : [...listed, state.sharedId(node)], mirrorsChangedAt: index }
+  const left = { ...queue, ...changes, quorum: without(quorum, node) }
   const others = without(queue.syncSet, node)
   if (queue.leader !== node && !isNew) return { ...left, syncSet: others }
 

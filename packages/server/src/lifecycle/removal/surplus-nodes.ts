@@ -2,7 +2,7 @@
  * Removes the additional nodes beyond a lowered `nodes_per_machine`. Until then they run without clients.
  *
  * NODE-GROUP-5 A folder is marked as vacated only after its process has exited, and while no queue has a replica on its node.
- * The mark precedes the removal of the member, so the next start can finish the work after a crash.
+ * That record precedes the removal of the member, so the next start can finish the work after a crash.
  */
 import type { Config } from '@warren/config'
 import { additionalNodeName, additionalNodeNumber, type Disk, GROUP_FOLDER, type NodeId } from '@warren/kernel'
@@ -46,7 +46,7 @@ export class SurplusNodes {
     for (const number of this.numbers) {
       const identity = await readAnyIdentity(await openGroupFolder(this.#dependencies.disk, number))
       const isUnused = identity === undefined ? this.member(app, number) === undefined : isBlank(identity)
-      if (isUnused && !(await this.#hasReplica(app, number))) await this.#mark(number)
+      if (isUnused && !(await this.#hasReplica(app, number))) await this.#recordVacated(number)
       else if (identity === undefined || isBlank(identity)) this.unjoined.add(number)
     }
     await this.removeVacated(app)
@@ -94,7 +94,7 @@ export class SurplusNodes {
     if (await this.#hasReplica(app, number)) throw new Error('a queue still has a replica on the node')
     const saved = await savedOnDisk(await openGroupFolder(this.#dependencies.disk, number), this.#dependencies)
     if (saved.length > 0) throw new Error('the node has messages that are saved for republishing')
-    await this.#mark(number)
+    await this.#recordVacated(number)
   }
 
   async removeVacated(app: App): Promise<void> {
@@ -130,7 +130,7 @@ export class SurplusNodes {
     )
   }
 
-  #mark(number: number): Promise<void> {
+  #recordVacated(number: number): Promise<void> {
     return this.#rename(`${number}`, `${number}${VACATED_SUFFIX}`)
   }
 

@@ -8,12 +8,12 @@ import { possibleSplits } from '@warren/model'
 const ONGOING = 'ongoing'
 
 /** A text that changes with every possible split. It is stored with a decision. O(members). */
-export function splitMark({ current: metadata, suspectsSplit }: MetadataAccess): string {
+export function splitVersion({ current: metadata, suspectsSplit }: MetadataAccess): string {
   const { version, isOngoing } = possibleSplits(metadata)
   const mayBeSplit = isOngoing || suspectsSplit || metadata.apart.length > 0
   return mayBeSplit ? ONGOING : `${metadata.lineage} ${version}`
 }
 
-export function mayHaveSplitSince(mark: string, metadata: MetadataAccess): boolean {
-  return mark === ONGOING || mark !== splitMark(metadata)
+export function mayHaveSplitSince(earlier: string, metadata: MetadataAccess): boolean {
+  return earlier === ONGOING || earlier !== splitVersion(metadata)
 }

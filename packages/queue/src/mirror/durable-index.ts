@@ -1,16 +1,16 @@
 /**
- * Translates the log's synced sequence into a queue's durable index, using one (sequence, index) mark per turn. A
+ * Translates the log's synced sequence into a queue's durable index, using one (sequence, index) pair per turn. A
  * message that needs no sync becomes durable together with the messages before it.
  *
- * The oldest mark has fields of its own. Most queues have only one, and a ring would cost each of them cache misses.
+ * The oldest pair has fields of its own. Most queues have only one, and a ring would cost each of them cache misses.
  */
 import { asSmallInteger, NumberRing } from '@warren/kernel'
 
-export class DurableMarks {
+export class DurableIndex {
   #size = 0
   #oldestSequence = 0
   #oldestIndex = 0
-  /** The sequence and the index of each further mark, alternating. */
+  /** The sequence and the index of each further pair, alternating. */
   #later: NumberRing | undefined = undefined
   #reached = 0
 
@@ -24,7 +24,7 @@ export class DurableMarks {
   }
 
   /** Records that `index` is durable once the log has synced `sequence`. Neither value may decrease between calls. */
-  mark(sequence: number, index: number): void {
+  add(sequence: number, index: number): void {
     if (this.#size === 0) {
       this.#oldestSequence = sequence
       this.#oldestIndex = index
