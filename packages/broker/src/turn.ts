@@ -1,7 +1,8 @@
 /**
  * One turn of the event loop. Input (a socket read, a lane batch, a disk completion) is handled synchronously, and only
- * schedules a flush of what it has changed. `run` then does each kind of work once, in the order in which one feeds the next: commits
- * continue, queues deliver, the log starts its write, trackers write confirms, and lanes and outboxes send.
+ * schedules a flush of what it has changed. `run` then does each kind of work once, in the order in which one feeds the
+ * next: commits continue, queues deliver, the log starts its write, trackers write confirms, and lanes and outboxes
+ * send.
  *
  * TURN-1 Deliveries and bulk work have a budget, and what exceeds it waits for later turns. Everything else that is
  * scheduled is done in the same turn, so the log's write has every note that belongs to its messages.
@@ -468,8 +469,8 @@ export class TurnTime {
   }
 
   /**
-   * As `wholeMs`, for a caller that is about to schedule work, which ends the round. It requests no turn, because an early
-   * request would put the turn's end before I/O that otherwise shares its writes.
+   * As `wholeMs`, for a caller that is about to schedule work, which ends the round. It requests no turn, because an
+   * early request would put the turn's end before I/O that otherwise shares its writes.
    */
   get wholeMsBeforeWork(): number {
     if (this.#turn.round === this.#busyRound) return this.#busyMs

@@ -191,7 +191,9 @@ export class RaftNode {
     return leadership.propose(command)
   }
 
-  /** Adds or removes one server, or makes it a voter or a learner. `context` is applied with the change, like a command. */
+  /**
+   * Adds or removes one server, or makes it a voter or a learner. `context` is applied with the change, like a command.
+   */
   proposeConfiguration(change: ConfigurationChange, context: Uint8Array): Result<Proposed, ConfigurationError> {
     const leadership = this.#leadership
     if (leadership === undefined) return fail({ kind: 'notLeader', leader: this.leader })

@@ -1,6 +1,7 @@
 /**
- * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes,
- * steps down as their leader and closes them, event by event, or by comparing all of them after a metadata restore (`QueueSweeps`).
+ * Keeps this node's role for each queue (leader, mirror or remote user) in line with the metadata. It opens, promotes
+ * and closes queues and makes leaders step down, event by event, or by comparing all of them after a metadata restore
+ * (`QueueSweeps`).
  *
  * One command can make this node the leader of thousands of queues. Only a slice of them is opened per turn. For the
  * others this node behaves as if it had not applied the command yet. A waiting queue is opened first by anything that

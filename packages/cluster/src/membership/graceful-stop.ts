@@ -1,7 +1,7 @@
 /**
- * Performs a planned stop without disrupting the cluster: transfers the Raft leadership, has voters made learners if the rest
- * would be no majority, and proposes nodeDown for this node. Each step has a deadline. If a step fails, the other nodes
- * fall back on failure detection.
+ * Performs a planned stop without disrupting the cluster: transfers the Raft leadership, has voters made learners if
+ * the rest would be no majority, and proposes nodeDown for this node. Each step has a deadline. If a step fails, the
+ * other nodes fall back on failure detection.
  */
 import type { NodeId } from '@warren/kernel'
 import type { ClusterHost } from '../host/cluster-host.ts'

@@ -97,9 +97,9 @@ export function hasQuorumWithout(
 }
 
 /**
- * Returns a stopped disc node that became a learner for its stop and can be a voter again. With an even number of voters,
- * one more does not raise the quorum, and once it is back the cluster tolerates one more failure. Returns undefined
- * while a running member is about to stop.
+ * Returns a stopped disc node that became a learner for its stop and can be a voter again. With an even number of
+ * voters, one more does not raise the quorum, and once it is back the cluster tolerates one more failure. Returns
+ * undefined while a running member is about to stop.
  */
 export function voterToRestore(
   configuration: Configuration,

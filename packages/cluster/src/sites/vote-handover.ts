@@ -1,8 +1,8 @@
 /**
  * Moves the Raft votes to the new primary site after a switchover, which leaves them with standby members. The leader
  * promotes each disc node of the new site as it starts, like any other (membership/leader-duties.ts). It then transfers
- * the leadership to one of them, which makes the old voters learners. Every step follows from the log and the metadata, so the
- * next leader continues after a crash.
+ * the leadership to one of them, which makes the old voters learners. Every step follows from the log and the metadata,
+ * so the next leader continues after a crash.
  *
  * VOTES-1 A standby voter becomes a learner only while a majority of the remaining voters is reachable.
  * VOTES-2 While a standby member votes, the group gains no voter that is stopped, and no node starts a lineage by itself.

@@ -5,8 +5,8 @@
  *
  * SAFESTOP-1 A replica on a slow node counts only if it stores, within `CATCH_UP_MS`, all that its leader had at the start.
  * SAFESTOP-2 Without a report from the leader, a replica counts only if it is in the sync set.
- * SAFESTOP-3 A dormant queue sends nothing to an excluded replica (VISIT-9). Such replicas count while the messages of all
- * those queues together are few enough to be copied at once.
+ * SAFESTOP-3 A dormant queue sends nothing to an excluded replica (VISIT-9). Such replicas count while the messages of
+ * all those queues together are few enough to be copied at once.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { StreamStatus } from '@warren/broker'

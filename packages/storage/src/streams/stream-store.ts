@@ -62,8 +62,8 @@ export class StreamStore {
   }
 
   /**
-   * Returns the same log if it is already open. A new log has no file until it is marked as verified or unverified, or gets a chunk. Rejects if
-   * the stream cannot be recovered, which does not affect other streams.
+   * Returns the same log if it is already open. A new log has no file until it is marked as verified or unverified, or
+   * gets a chunk. Rejects if the stream cannot be recovered, which does not affect other streams.
    */
   openLog(name: string, settings: StreamSettings): Promise<StreamLog> {
     return this.#inOrder(name, async () => {

@@ -2,8 +2,8 @@
  * The stream data of a node that was on the losing side of a partition, or that returns after a `force_boot`
  * (decision 0032). Its logs may hold confirmed messages that the surviving history lacks.
  *
- * DIVERGED-1 Every log is recorded as diverged on disk before the lost history is forgotten. The record stays until the surviving
- * history has committed all that remains of the log.
+ * DIVERGED-1 Every log is recorded as diverged on disk before the lost history is forgotten. The record stays until the
+ * surviving history has committed all that remains of the log.
  * DIVERGED-2 The chunks that a diverged log loses are saved to files first.
  * DIVERGED-3 A file is removed only once its messages are committed again, at new offsets.
  * DIVERGED-4 A forced start can give one uid, and so one first epoch, to two streams (decision 0010). A log that is
@@ -151,7 +151,10 @@ export class DivergedStreams {
     return value
   }
 
-  /** The record stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a restart. */
+  /**
+   * The record stays if the write fails. Otherwise the log could get new chunks that DIVERGED-4 removes after a
+   * restart.
+   */
   async release(uid: QueueUid): Promise<void> {
     const entry = this.#logs.get(uid)
     if (entry === undefined) return

@@ -176,7 +176,10 @@ export class ConsumerRegistry implements AwaitingQueue {
     })
   }
 
-  /** Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller schedules the pump's flush. */
+  /**
+   * Hot. Returns false, and does nothing, for a message that is not unacknowledged. The caller schedules the pump's
+   * flush.
+   */
   settle(index: LogIndex, outcome: MachineOutcome): boolean {
     this.#claimed?.settling(index)
     if (this.#locked?.has(index) === true) {

@@ -52,7 +52,10 @@ export interface HandleDependencies {
 export class LocalHandle implements QueueOperations {
   readonly kind = 'local'
   record: QueueRecord
-  /** At most one of `queue` and `dormant` is defined. Neither is if the queue was deleted, or has stepped down, while dormant. */
+  /**
+   * At most one of `queue` and `dormant` is defined. Neither is if the queue was deleted, or has stepped down, while
+   * dormant.
+   */
   queue: LocalQueue | undefined = undefined
   dormant: DormantQueue | undefined = undefined
   /** Another node has become the leader while the queue was dormant. */

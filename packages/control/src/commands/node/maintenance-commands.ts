@@ -34,8 +34,8 @@ const NO_MAINTENANCE = done({ warnings: ['nothing was changed: a standby node ha
 const NO_QUORUM = refused('time is up, no quorum + 1 online replicas came online for at least some quorum queues')
 
 /**
- * The node is recorded as draining in the metadata first, so queue leaders move to in-sync mirrors before the clients are
- * disconnected. If that change cannot be committed, the node keeps serving. Idempotent.
+ * The node is recorded as draining in the metadata first, so queue leaders move to in-sync mirrors before the clients
+ * are disconnected. If that change cannot be committed, the node keeps serving. Idempotent.
  */
 async function drain(context: AppContext): Promise<ControlReply> {
   const { app, log } = context

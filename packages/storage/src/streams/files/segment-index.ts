@@ -3,8 +3,8 @@
  *
  *   u64 index | u64 offset | u64 timeMs | u32 position | u32 crc32 of the preceding 28 bytes
  *
- * A seek point is written only after the data before it is durable, so a valid seek point proves that invalid data before it is
- * damaged and not torn. Seek points do not cross sectors, and invalid ones are ignored.
+ * A seek point is written only after the data before it is durable, so a valid seek point proves that invalid data
+ * before it is damaged and not torn. Seek points do not cross sectors, and invalid ones are ignored.
  */
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import type { Crc32 } from '../../block.ts'

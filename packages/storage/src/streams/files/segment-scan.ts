@@ -85,8 +85,8 @@ function readOne(directory: LogDirectory, segment: StreamSegment, start: SeekPoi
 }
 
 /**
- * The damage ends at the next chunk if the damaged chunk's length leads to one, and otherwise at the next seek point of the
- * index. The file is never searched for a chunk, because a message could contain a forged one.
+ * The damage ends at the next chunk if the damaged chunk's length leads to one, and otherwise at the next seek point of
+ * the index. The file is never searched for a chunk, because a message could contain a forged one.
  */
 async function damageEnd(directory: LogDirectory, segment: StreamSegment, start: SeekPoint): Promise<SeekPoint> {
   const index = await directory.readIndex(segment)

@@ -20,7 +20,9 @@ export class StreamSegment {
   readonly generation: number
   /** The end of the durable data. */
   end: SeekPoint
-  /** While this is the last segment: the slots of the index file that are final, and the seek points that follow them. */
+  /**
+   * While this is the last segment: the slots of the index file that are final, and the seek points that follow them.
+   */
   finalSlots = Number.POSITIVE_INFINITY
   unwrittenPoints: SeekPoint[] = []
   /** Set once the segment has been removed or replaced. Reads that fail afterwards are not damage. */

@@ -98,8 +98,8 @@ async function loadCheckpoint(
 }
 
 /**
- * Takes the valid chunks after the last seek point, and cuts off a torn write. Those chunks count as durable from now on but
- * may be only in the OS page cache, so they are written again.
+ * Takes the valid chunks after the last seek point, and cuts off a torn write. Those chunks count as durable from now
+ * on but may be only in the OS page cache, so they are written again.
  */
 async function recoverTail(directory: LogDirectory, last: StreamSegment, state: StreamState, fileBytes: number) {
   const { buffers, indexIntervalBytes } = directory.shared

@@ -3,8 +3,8 @@
  *
  * STREAMLOG-1 One batch is written and synced at a time, and chunks appended meanwhile form the next batch. Nothing
  * counts as durable before its sync, and nothing at all after a failed write or sync.
- * STREAMLOG-2 A seek point or a checkpoint is written only after the data that it covers is durable, and is durably removed
- * before that data is.
+ * STREAMLOG-2 A seek point or a checkpoint is written only after the data that it covers is durable, and is durably
+ * removed before that data is.
  * STREAMLOG-3 A segment is complete, with its index, before the next one exists. Only the last segment can be torn.
  * STREAMLOG-4 A truncation is durable before anything is appended, so a crash cannot bring truncated chunks back.
  * STREAMLOG-5 A log is durably marked as unverified before it gives up chunks that may be confirmed: in recovery, in a

@@ -139,8 +139,9 @@ export interface StreamLog {
   readonly isStateIncomplete: boolean
   /**
    * Whether the log may have lost chunks that it had synced, because recovery has cut off its end, or because it was
-   * reset or declared unverified. It stays set, also across restarts, until `markVerified`. It is also set while the log has no
-   * segment, because a new log cannot be told from a lost one; call `markUnverified` for such a log before copying chunks into it.
+   * reset or declared unverified. It stays set, also across restarts, until `markVerified`. It is also set while the
+   * log has no segment, because a new log cannot be told from a lost one; call `markUnverified` for such a log before
+   * copying chunks into it.
    */
   readonly isUnverified: boolean
   /** Whether the log is unverified only because recovery has removed what may have been a torn write. */

@@ -18,7 +18,8 @@
  * wait, such a queue answers another node only at the end of its visit, and counts in that node's window until then.
  * VISIT-8 A visit that times out lets another queue wake, which would add to an overload. So the timeout is longer while
  * other visits succeed slowly, and during a metadata command, behind which the changes of sync sets wait.
- * VISIT-9 A queue neither wakes nor stays awake for an excluded mirror that it does not need. That visit follows the readmission.
+ * VISIT-9 A queue neither wakes nor stays awake for an excluded mirror that it does not need. That visit follows the
+ * readmission.
  */
 
 import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'

@@ -1,7 +1,7 @@
 /**
- * Decides when a local queue does its work. Input only schedules the queue's flush. At the end of the turn, or of a later one on a
- * busy node, `flush` delivers messages, publishes dead letters, and writes the settlements to the log and the mirrors,
- * in this order.
+ * Decides when a local queue does its work. Input only schedules the queue's flush. At the end of the turn, or of a
+ * later one on a busy node, `flush` delivers messages, publishes dead letters, and writes the settlements to the log
+ * and the mirrors, in this order.
  *
  * Three things can hold deliveries back: bulk work (`SlicedWork`), a delivery watermark that is not yet safe
  * (`DeliveryNotes`), and paged-out content (`ContentFetcher`). `afterDeliveries` waits for all of them.

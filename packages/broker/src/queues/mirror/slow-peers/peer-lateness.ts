@@ -2,18 +2,18 @@
  * Finds the peers that delay the confirms of the quorum queues and streams that this node leads, and excludes them
  * (decision 0093). For each peer one message at a time is timed, in whichever queue or stream comes first.
  *
- * LATE-1 An excluded peer leaves the sync sets that wait for it, unless they need it for their majority. It still receives
- * their messages. Mirrored queues wait for a slow mirror, but not for one whose disk hangs.
+ * LATE-1 An excluded peer leaves the sync sets that wait for it, unless they need it for their majority. It still
+ * receives their messages. Mirrored queues wait for a slow mirror, but not for one whose disk hangs.
  * LATE-2 A peer is late only in comparison with a majority that includes this node's disk, and is itself on time. Nobody is
  * excluded for this node's own pauses. A busy node excludes only a peer that is far behind, because under full load some
  * follower is always the last.
  * LATE-3 One delay excludes nobody, however long it is.
  * LATE-4 A peer is readmitted after a probation without lateness, which doubles with each relapse.
- * LATE-5 A queue or stream readmits an excluded peer at once if another member of its sync set fails, stops answering or is
- * drained. A peer that is demoted as hung replaces an unresponsive member only if the peer itself responds. Otherwise it
- * would delay the confirms after that member has responded again.
- * LATE-6 No peer is excluded until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms that wait
- * for a slow replica bound its unsynced bytes.
+ * LATE-5 A queue or stream readmits an excluded peer at once if another member of its sync set fails, stops answering
+ * or is drained. A peer that is demoted as hung replaces an unresponsive member only if the peer itself responds.
+ * Otherwise it would delay the confirms after that member has responded again.
+ * LATE-6 No peer is excluded until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms
+ * that wait for a slow replica bound its unsynced bytes.
  * LATE-7 An excluded peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
  *
  * Exclusion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
