@@ -17,7 +17,7 @@ const SITUATIONS = [
 ]
 
 test.each([...seedsFrom(FIRST, SEEDS)])(
-  'PUBLISHRUN-1, PUBLISHRUN-2, PUBLISHRUN-3: clients and operators see the same with and without runs: seed %i',
+  'PUBLISHRUN-1, PUBLISHRUN-2, PUBLISHRUN-3, ACKRUN-1: clients and operators see the same with and without runs: seed %i',
   async (seed) => {
     const script = new RunScript(seed)
     const single = await RunPlay.play(script, 1)
@@ -30,6 +30,8 @@ test.each([...seedsFrom(FIRST, SEEDS)])(
 
     for (const [kind, length] of Object.entries(single.longest)) expect(length, `${kind} without runs`).toBe(1)
     for (const kind of RUN_KINDS) expect(inRuns.longest[kind] ?? 0, kind).toBeGreaterThanOrEqual(LONG_RUN)
+    // The consumers' prefetch limits keep these runs shorter.
+    for (const kind of ['deliver', 'settle']) expect(inRuns.longest[kind] ?? 0, kind).toBeGreaterThan(1)
     const missing = SITUATIONS.filter((pattern) => !single.seen.some((line) => pattern.test(line)))
     expect(missing, 'the situations that did not occur').toEqual([])
   },
