@@ -203,7 +203,7 @@ export class ConsumerRegistry implements AwaitingQueue {
       hasSettled ||= isSettled
     }
     endings.endRun()
-    if (hasSettled) this.#pump.markIfBusy()
+    if (hasSettled) this.#pump.scheduleFlushIfBusy()
   }
 
   /** Keeps a ready or unacknowledged message from being delivered or settled until `unlock`. */
