@@ -161,6 +161,11 @@ export const CAUSES = {
     meaning: 'The queue had not yet stored its definition or loaded its state.',
     remedy: "Retry, and check the leader's disk.",
   },
+  commitInterrupted: {
+    group: 'failure',
+    meaning: 'A stall or failover interrupted a staged commit, which was rolled back.',
+    remedy: 'Repeat the transaction.',
+  },
   noMetadataQuorum: {
     group: 'failure',
     meaning: 'The node could not reach a majority of the disc nodes.',

@@ -59,6 +59,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     isStored: true,
     ownerAllows: true,
     acceptsAll: true,
+    isLoaded: true,
     hookDiscards: false,
     withheld: 0,
   }
@@ -67,7 +68,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     decision: undefined as TransactionHeaders | undefined,
     indexes: [] as number[],
     admit: () => 'taken',
-    acceptsAll: () => state.acceptsAll,
+    acceptsAll: (entries) => state.isLoaded && (entries.length === 0 || state.acceptsAll),
     written: (index: number) => transactions.indexes.push(index),
   }
   const account = new NodeMemory(new ManualTime()).open()
@@ -308,6 +309,17 @@ describe('a commit', () => {
     state.acceptsAll = false
     expect(admission.askAll(demand)).toBe('refused')
     expect(admission.failure.cause).toBe('transactionRefused')
+  })
+
+  test.each([
+    [OF_EXCHANGE, false, 'queueNotReady'],
+    [COMMIT_QUEUE, false, 'queueNotReady'],
+    [COMMIT_QUEUE, true, 'commitInterrupted'],
+  ])('that %s refuses (loaded: %s) has the cause %s', (name, isLoaded, cause) => {
+    const { admission, state } = open({ name })
+    Object.assign(state, { isLoaded, acceptsAll: false })
+    expect(admission.askAll({ count: 0, bodyBytes: 0, entries: [COMMIT] })).toBe('refused')
+    expect(admission.failure.cause).toBe(cause)
   })
 
   test('that has reserved a decision excludes the contrary one, but no message of that transaction', () => {

@@ -293,9 +293,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return { cause: this.#cause, queue: this.#queue.record, limit: this.#reachedLimit }
   }
 
-  /** The commit queue refuses a commit only while it loads, or after a failure has interrupted that commit. */
+  /** Once it is loaded, the commit queue refuses only a commit that a failure has interrupted (STAGED-3). */
   get #transactionCause(): Cause {
-    return this.#queue.record.name === COMMIT_QUEUE ? 'leaderChanged' : 'transactionRefused'
+    return this.#queue.record.name === COMMIT_QUEUE ? 'commitInterrupted' : 'transactionRefused'
   }
 
   #refuse(admittance: 'refused' | 'unsafe', cause: Cause, limit?: string): 'refused' | 'unsafe' {
@@ -328,6 +328,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     if (this.#lacksReplicas) return this.#refuse('unsafe', 'tooFewReplicas')
     if (this.isOutOfIndexes && (count > 0 || entries !== undefined)) return this.#refuse('unsafe', 'queueNotReady')
     if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return this.#refuse('unsafe', 'queueNotReady')
+    if (entries !== undefined && !this.isReady) return this.#refuse('refused', 'queueNotReady')
     if (
       entries !== undefined &&
       this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)?.acceptsAll(entries) !== true
