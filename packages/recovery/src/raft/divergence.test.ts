@@ -18,6 +18,7 @@ test.each([
   ['a list that starts later', false, log(25, THIRD), leader(25, FIRST, SECOND, THIRD)],
   ['lists that do not overlap', false, log(9, FIRST), leader(25, THIRD)],
   ['an uncommitted term', false, log(9, FIRST, SECOND), leader(25, FIRST, THIRD)],
+  ['an uncommitted term of a follower', false, log(10, FIRST), log(5, FIRST, SECOND)],
   ['a deposed leader', false, leader(9, FIRST, SECOND), log(25, FIRST, THIRD)],
   [
     'a leader that lacks a committed term of a node that follows it',
@@ -45,6 +46,7 @@ test.each([
   ],
   ['a node that has yet to receive the fork', false, log(40, FIRST), { ...log(15, FIRST, SECOND), isWhole: false }],
   ['a fork that no list has', false, log(40, FIRST), log(40, THIRD)],
+  ['a restore that shows in the last committed entry', true, log(10, FIRST), log(40, FIRST, SECOND, FORK)],
   ['a restore before the fork', true, log(40, FIRST), log(40, FIRST, SECOND, FORK)],
 ])('DIVERGENCE-2: across lineages, %s has diverged: %s', (_, expected, one, other) => {
   expect(haveDiverged(one, other, false)).toBe(expected)

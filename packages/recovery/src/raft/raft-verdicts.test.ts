@@ -95,6 +95,7 @@ describe('MAJORITY-5: the sole voter z is absent', () => {
     [{ kind: 'member', membership: { contacts: ['a', 'b'] } }, 'wait'],
     [{ kind: 'member' }, 'wait'],
     [{ kind: 'unreachable' }, 'wait'],
+    [{ kind: 'unreachable', membership: { contacts: [] } }, 'wait'],
   ])('the answer %j leads to the verdict %s', (answer, kind) => {
     expect(decideAbsentVoter(waiting(), { voter: 'z', answer })).toEqual({ kind })
   })
