@@ -104,6 +104,7 @@ export class StreamSites {
     }
     const metadata = {
       current: this.#metadata,
+      reachable: () => true,
       isStored: () => true,
       propose,
       onEvents: () => () => {},
