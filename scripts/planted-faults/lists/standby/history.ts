@@ -8,6 +8,8 @@ const EMPTY_VOTER = 'packages/sim/src/formation/empty-voter.test.ts'
 const STREAM_MAJORITY = 'packages/sim/src/formation/stream-majority.test.ts'
 const MISSING_REPLICA = 'packages/sim/src/formation/missing-replica.test.ts'
 const LOCAL_REPLICA = 'packages/streams/src/replica/local-replica.test.ts'
+const QUEUE_VERDICT = 'packages/recovery/src/replicas/queue-verdict.test.ts'
+const START_INDEX = 'packages/server/src/lifecycle/history/start-index.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const NAMED = 'packages/server/src/membership/named-node.test.ts'
 const DETACHED = 'packages/server/src/lifecycle/detach/detached-copy.test.ts'
@@ -56,8 +58,10 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('majority', 'packages/recovery/src/replicas/queue-verdict.ts', MAJORITY, {
     'an-older-queue-leads': ["(queue, node)) === 'ahead'", "(queue, node)) === 'never'", 'COMPARE-1'],
-    'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
     'a-lost-history-is-ahead': ['position.epoch <= epoch', 'position !== undefined', 'COMPARE-1'],
+  }),
+  ...faultsIn('majority', 'packages/recovery/src/replicas/queue-verdict.ts', QUEUE_VERDICT, {
+    'an-older-mirror-stays-complete': ['needsMajority(queue) ?', 'false ?', 'COMPARE-3'],
   }),
   ...faultsIn('majority', 'packages/recovery/src/replicas/queue-verdict.ts', CATCH_UP, {
     'any-yielded-replica-takes-over': [
@@ -138,7 +142,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/server/src/lifecycle/history/start-index.ts', STREAM_MAJORITY, {
     'an-interrupted-start-hides-an-older-disk': ['stored ?? start', 'start', 'MARKER-2'],
   }),
-  ...faultsIn('majority', 'packages/server/src/lifecycle/history/start-index.ts', MAJORITY, {
+  ...faultsIn('majority', 'packages/server/src/lifecycle/history/start-index.ts', START_INDEX, {
     'a-refused-start-leaves-its-index': ['await removeStartIndex(directory).catch(ignoreFullDisk)', '', 'MARKER-3'],
   }),
   ...faultsIn('membership', 'packages/server/src/lifecycle/detach/detached-copy.ts', DETACHED, {

@@ -82,3 +82,13 @@ test('a node that has left a lineage proves no loss with a part of its new log',
 
   expect(await rejoining.check()).toEqual([])
 })
+
+test('a start that has nothing to check removes the index of an interrupted one (MARKER-3)', async () => {
+  const files = new Map()
+  await start({ lastIndex: 10, files })
+  await start({ lastIndex: 10, incarnation: 3, lostHistory: Buffer.from('{"formatVersion":1}'), files })
+
+  const intact = await start({ lastIndex: 20, markedIndex: 19, incarnation: 4, announced: 3, files })
+
+  expect(await intact.check()).toEqual([])
+})
