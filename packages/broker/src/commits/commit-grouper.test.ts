@@ -73,13 +73,13 @@ test('the next group starts when the clients of the last commits have returned (
   expect([1, 2, 3, 4, 5].map((name) => outcomes.get(name))).toEqual(new Array(5).fill(COMMITTED))
 })
 
-test('a group waits for a client that does not return for a quarter of the last commit (GROUPED-2)', () => {
+test('a group waits for a client that does not return for half of the last commit (GROUPED-2)', () => {
   const { time, add, running, occupy } = grouping()
   const endAlone = occupy()
   add(1)
   time.advance(8)
   endAlone()
-  time.advance(1)
+  time.advance(3)
   expect(running()).toEqual([])
   time.advance(1)
   expect(running()).toEqual([[1]])
@@ -95,12 +95,26 @@ test('the wait for returning clients does not extend the longest wait (GROUPED-2
   expect(running()).toEqual([[1]])
 })
 
+test('clients that all return late still form a group, whose wait begins with its first commit (GROUPED-2)', () => {
+  const { time, add, running, endAll, startGroup } = grouping()
+  startGroup(1, 2, 3, 4, 5)
+  time.advance(8)
+  endAll()
+  time.advance(15)
+  add(6)
+  time.advance(3)
+  add(7)
+  expect(running()).toEqual([])
+  time.advance(1)
+  expect(running()).toEqual([[6, 7]])
+})
+
 test('a client that remains after a crowd no longer waits (GROUPED-1)', () => {
   const { time, add, running, endAll, startGroup } = grouping()
   startGroup(1, 2, 3, 4, 5)
   time.advance(8)
   endAll()
-  time.advance(2)
+  time.advance(16)
   expect(time.pendingTimers).toBe(0)
   add(6)
   expect(running()).toEqual([[6]])

@@ -7,8 +7,9 @@
  *
  * GROUPED-1 A commit starts at once, unless more than `ALONE_MAX` clients are committing on its queues. So a lone client
  * never waits, and neither do a few.
- * GROUPED-2 The next group starts when the earlier commits have ended and their clients have committed again, or a quarter
- * of a commit's duration after that end. No commit waits longer than `WAIT_MS_MAX`, and a stalled one delays one group only.
+ * GROUPED-2 The next group starts when the earlier commits have ended and their clients have committed again. It waits for
+ * those clients for half of a commit's duration. No commit waits longer than `WAIT_MS_MAX`, and a stalled one delays one
+ * group only.
  * GROUPED-3 A group that is rolled back has had no effect (COMMIT-2). Each member is then made alone, so that none fails
  * because of another. The wait and the group count against each member's deadline.
  * GROUPED-4 A group with an unknown outcome may still take effect, so its members receive that outcome and are not repeated.
@@ -34,7 +35,9 @@ export const MEMBERS_MAX = 64
 /** The earlier commits may be waiting for a leader or a lock. */
 export const WAIT_MS_MAX = 100
 /** The part of a commit's duration for which the next group waits for the returning clients. */
-const RETURN_PART = 1 / 4
+const RETURN_PART = 1 / 2
+/** While no commit waits, the clients are expected for this many such waits, because that delays nobody. */
+const IDLE_RETURN_WAITS = 4
 /** A full group has 4,096 messages and settlements, and 1 MiB. One turn handles that in about 10 ms (COMMIT-7). */
 const MEMBER_ITEMS_MAX = 64
 const MEMBER_BYTES_MAX = 16_384
@@ -72,6 +75,8 @@ interface Round {
   returning: number
   /** GROUPED-2. Once the running commits have ended: the next group starts with this many members. Until then 0. */
   expected: number
+  /** Once the running commits have ended: how long the first commit of the next group waits for the others. */
+  returnMs: number
   timer: Timer | undefined
 }
 
@@ -90,7 +95,7 @@ export class CommitGrouper {
 
   /** Calls `done` once, possibly during this call. `targets` are the queues to which the commit publishes. */
   add(commit: Commit, targets: readonly QueueRecord[], size: CommitSize, done: CommitDone): void {
-    const { clock, timers } = this.#dependencies
+    const { clock } = this.#dependencies
     if (!mayBeMember(commit, targets, size)) {
       this.#dependencies.start(commit, ALONE, done)
       return
@@ -110,7 +115,7 @@ export class CommitGrouper {
     this.#waitingIn.set(commit.client, round)
     const isComplete = round.waiting.length === round.expected || round.waiting.length === MEMBERS_MAX
     if (isComplete) this.#startWaiting(round)
-    else round.timer ??= timers.after(WAIT_MS_MAX, () => this.#startWaiting(round)) // GROUPED-2
+    else if (round.waiting.length === 1) this.#startAfter(round, round.expected > 0 ? round.returnMs : WAIT_MS_MAX)
   }
 
   /** GROUPED-7. If the client's commit is waiting, its group starts now. */
@@ -120,9 +125,15 @@ export class CommitGrouper {
   }
 
   #openRound(key: string): Round {
-    const round = { key, running: 0, waiting: [], returning: 0, expected: 0, timer: undefined }
+    const round = { key, running: 0, waiting: [], returning: 0, expected: 0, returnMs: 0, timer: undefined }
     this.#rounds.set(key, round)
     return round
+  }
+
+  /** GROUPED-2 */
+  #startAfter(round: Round, delayMs: number): void {
+    round.timer?.cancel()
+    round.timer = this.#dependencies.timers.after(delayMs, () => this.#startWaiting(round))
   }
 
   /** Ends the round. Its waiting commits, if any, begin the next one. */
@@ -173,13 +184,15 @@ export class CommitGrouper {
       return
     }
 
-    // The clients' time to return counts against the wait of the commit that has waited longest.
-    const { clock, timers } = this.#dependencies
+    round.returnMs = RETURN_PART * Math.min(durationMs, WAIT_MS_MAX)
     const oldest = round.waiting[0]
-    const waitedMs = oldest === undefined ? 0 : clock.nowMs() - (oldest.deadlineMs - DEADLINE_MS)
-    const returnMs = Math.min(RETURN_PART * Math.min(durationMs, WAIT_MS_MAX), Math.max(0, WAIT_MS_MAX - waitedMs))
-    round.timer?.cancel()
-    round.timer = timers.after(returnMs, () => this.#startWaiting(round))
+    if (oldest === undefined) {
+      this.#startAfter(round, IDLE_RETURN_WAITS * round.returnMs)
+      return
+    }
+
+    const waitedMs = this.#dependencies.clock.nowMs() - (oldest.deadlineMs - DEADLINE_MS)
+    this.#startAfter(round, Math.min(round.returnMs, Math.max(0, WAIT_MS_MAX - waitedMs)))
   }
 
   /** GROUPED-3. The members start in the next turn, because a storage limit counts admitted bytes until then (QUOTA-1). */
