@@ -326,3 +326,55 @@ test('a scanned chunk is no longer referenced as the current frame', () => {
   expect(scanner.type).toBe(0)
   expect(scanner.buffer.length).toBe(0)
 })
+
+describe('a repeated publish', () => {
+  function publishTo(routingKey: string): Buffer {
+    const writer = new ByteWriter()
+    const method = { kind: 'basic.publish', exchange: 'x', routingKey, mandatory: false, immediate: false } as const
+    encodeMethodFrame(method, 1, writer)
+    encodeContentHeader({}, 4, 1, writer)
+    encodeBodyFrames(Buffer.from('body'), 1, 4_088, writer)
+    return writer.toBuffer()
+  }
+
+  /** The chunk does not begin at the start of its memory, like one from Node's pool. */
+  function afterFirstContent(first: Buffer, second: Buffer): FrameScanner {
+    const chunk = Buffer.concat([Buffer.alloc(3), first, second]).subarray(3)
+    const scanner = new FrameScanner()
+    scanner.feed(chunk, chunk.length)
+    scanner.next()
+    scanner.takeContent()
+    return scanner
+  }
+
+  test.each(['', 'a', 'ab', 'abc'])('with the key "%s" has every byte of the first method frame', (key) => {
+    const first = publishTo(key)
+    expect(afterFirstContent(first, first).isPublishRepeated, 'the same frame').toBe(true)
+
+    for (let at = 0; at < 8 + first.readUInt32BE(3); at += 1) {
+      const second = Buffer.from(first)
+      second[at] ^= 1
+      expect(afterFirstContent(first, second).isPublishRepeated, `another byte at ${at}`).toBe(false)
+    }
+  })
+
+  test('is consumed with its content, and can be put back', () => {
+    const publish = publishTo('key')
+    const scanner = afterFirstContent(publish, publish)
+
+    expect(scanner.takeRepeatedPublish()).toBe(true)
+    expect(scanner.contentEnd).toBe(2 * publish.length)
+    expect(scanner.isPublishRepeated, 'at the end of the chunk').toBe(false)
+
+    scanner.putBackPublish()
+    expect(scanner.unreadBytes).toBe(publish.length)
+  })
+
+  test('stays unread if its content is incomplete', () => {
+    const publish = publishTo('key')
+    const scanner = afterFirstContent(publish, publish.subarray(0, -1))
+
+    expect(scanner.takeRepeatedPublish()).toBe(false)
+    expect(scanner.unreadBytes).toBe(publish.length - 1)
+  })
+})

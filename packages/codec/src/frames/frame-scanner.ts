@@ -7,7 +7,6 @@
  *   if (scanner.error !== undefined) close(scanner.error.amqpError)
  */
 import { assert } from '@warren/kernel'
-import { bytesEqual } from '../bytes/byte-reader.ts'
 import { readU16, readU32, readU64 } from '../bytes/integers.ts'
 import { CLASS_BASIC } from '../generated/method-ids.ts'
 import {
@@ -43,6 +42,8 @@ export class FrameScanner {
 
   #frameBytesMax: number
   #chunk: Buffer = NO_BYTES
+  /** A view of `#chunk`. It is created only for a chunk with several publishes. */
+  #view: DataView | undefined = undefined
   #position = 0
   #end = 0
   /** The position before the last `takeRepeatedPublish`. */
@@ -77,6 +78,7 @@ export class FrameScanner {
     assert(this.#position === this.#end, 'the last chunk was scanned to its end')
     assert(start >= 0 && start <= end && end <= chunk.length, 'the range is within the chunk')
     this.#chunk = chunk
+    this.#view = undefined
     this.#position = start
     this.#end = end
   }
@@ -136,8 +138,18 @@ export class FrameScanner {
   /** Hot. After `takeContent`: whether the next frame repeats the current one, with its channel, address and bits. */
   get isPublishRepeated(): boolean {
     const start = this.payloadStart - FRAME_HEAD_BYTES
-    const end = this.payloadEnd + 1
-    return this.unreadBytes >= end - start && bytesEqual(this.#chunk, start, end, this.#chunk, this.#position)
+    const bytes = this.payloadEnd + 1 - start
+    if (this.unreadBytes < bytes) return false
+
+    // A frame has at least eight bytes. Its last four have the end of the routing key, where most addresses differ.
+    const chunk = this.#chunk
+    this.#view ??= new DataView(chunk.buffer, chunk.byteOffset, chunk.length)
+    const view = this.#view
+    const next = this.#position
+    for (let at = bytes - 4; at > 0; at -= 4) {
+      if (view.getInt32(start + at, true) !== view.getInt32(next + at, true)) return false
+    }
+    return view.getInt32(start, true) === view.getInt32(next, true)
   }
 
   /**
@@ -249,6 +261,7 @@ export class FrameScanner {
     this.type = 0
     this.buffer = NO_BYTES
     this.#chunk = NO_BYTES
+    this.#view = undefined
     this.#position = 0
     this.#end = 0
   }
