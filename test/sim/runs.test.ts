@@ -7,7 +7,8 @@ import { seedsFrom } from './seeds.ts'
 const SEEDS = Number(process.env['WARREN_SEEDS'] ?? 7)
 const FIRST = Number(process.env['WARREN_SEEDS_FROM'] ?? 1)
 const LONG_RUN = 16
-const RUN_KINDS = QUEUE_TYPES.flatMap((type) => [`publish ${type} at a`, `publish ${type} at b`])
+const PUBLISH_KINDS = QUEUE_TYPES.flatMap((type) => [`publish ${type} at a`, `publish ${type} at b`])
+const RUN_KINDS = [...PUBLISH_KINDS, 'deliver', 'settle']
 /** Every seed must have these situations, or the comparison would prove little. */
 const SITUATIONS = [
   /during alarm.*connection\.blocked/,
@@ -30,8 +31,6 @@ test.each([...seedsFrom(FIRST, SEEDS)])(
 
     for (const [kind, length] of Object.entries(single.longest)) expect(length, `${kind} without runs`).toBe(1)
     for (const kind of RUN_KINDS) expect(inRuns.longest[kind] ?? 0, kind).toBeGreaterThanOrEqual(LONG_RUN)
-    // The consumers' prefetch limits keep these runs shorter.
-    for (const kind of ['deliver', 'settle']) expect(inRuns.longest[kind] ?? 0, kind).toBeGreaterThan(1)
     const missing = SITUATIONS.filter((pattern) => !single.seen.some((line) => pattern.test(line)))
     expect(missing, 'the situations that did not occur').toEqual([])
   },

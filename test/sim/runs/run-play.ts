@@ -157,8 +157,10 @@ export class RunPlay {
   async #burst({ at, isConfirmed, publishes, cut, event }: Extract<Step, { kind: 'burst' }>): Promise<void> {
     const opening = isConfirmed ? [{ kind: 'confirm.select', noWait: false } as const] : []
     const { connection } = await this.#client(`publisher ${at} ${isConfirmed}`, at, PUBLISHER, ...opening)
-    const bytes = Buffer.concat(publishes.map((each) => publishFrames(1, each.routingKey, each.body, each)))
-    const middle = Math.floor(cut * bytes.length)
+    const frames = publishes.map((each) => publishFrames(1, each.routingKey, each.body, each))
+    const bytes = Buffer.concat(frames)
+    const middle =
+      Buffer.concat(frames.slice(0, cut.messages)).length + Math.min(cut.bytes, frames[cut.messages].length)
     this.#burstKind = `${publishes[0].routingKey.split('.')[0]} at ${at}`
 
     connection.bytes(bytes.subarray(0, middle))

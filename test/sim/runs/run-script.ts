@@ -46,8 +46,8 @@ export type Step =
       readonly at: NodeName
       readonly isConfirmed: boolean
       readonly publishes: readonly Publish[]
-      /** The part of the bytes that arrives before the event. It usually ends inside a frame. */
-      readonly cut: number
+      /** The first read has `messages` publishes and `bytes` of the next one. The event follows it. */
+      readonly cut: { readonly messages: number; readonly bytes: number }
       readonly event: (typeof EVENTS)[number]
     }
   | { readonly kind: 'consume' | 'cancel'; readonly queue: string }
@@ -63,7 +63,7 @@ const SETTLEMENTS = ['multiple', 'each', 'everyOther', 'requeue', 'discard'] as 
 const ROUNDS = 2
 
 export class RunScript {
-  readonly queues: readonly Queue[]
+  readonly queues: Queue[]
   readonly steps: Step[] = []
   readonly #random: SeededRandom
   #published = 0
@@ -80,6 +80,7 @@ export class RunScript {
       this.#queue(type, ...rules[(seed + 2 * i) % rules.length]),
     ])
 
+    this.#addBacklog()
     for (let round = 0; round < ROUNDS; round += 1) {
       for (const { name } of this.queues) {
         for (const at of ['a', 'b'] as const) {
@@ -116,6 +117,18 @@ export class RunScript {
     }
   }
 
+  /** Local consumers with much credit take a backlog, so that every seed has long runs of deliveries and settlements. */
+  #addBacklog(): void {
+    this.queues[0] = { ...this.queues[0], consumersAt: 'a', prefetch: 100, noAck: false }
+    const queue = this.queues[0].name
+    const publishes = this.#series({ exchange: '', routingKey: queue }, 120)
+    this.steps.push(
+      { kind: 'burst', at: 'a', isConfirmed: true, publishes, cut: { messages: 0, bytes: 1 }, event: 'none' },
+      { kind: 'consume', queue },
+      { kind: 'settle', queue, how: this.#pick(['multiple', 'each']), part: 0.5 },
+    )
+  }
+
   #addConsumerSteps(): void {
     const queue = this.#pick(this.queues).name
     this.steps.push({ kind: this.#isOneOf(3) ? 'cancel' : 'consume', queue })
@@ -143,7 +156,8 @@ export class RunScript {
 
     this.#bursts += 1
     const event = EVENTS[this.#bursts % EVENTS.length]
-    return { kind: 'burst', at, isConfirmed: !this.#isOneOf(5), publishes, cut: this.#random.next(), event }
+    const cut = { messages: this.#random.below(publishes.length - 1), bytes: this.#pick([0, this.#random.below(200)]) }
+    return { kind: 'burst', at, isConfirmed: !this.#isOneOf(5), publishes, cut, event }
   }
 
   /** Messages for one address, of which a few differ from the others in a way that must end a run. */
