@@ -115,7 +115,7 @@ function yieldToFurthest(self: NodeId, queue: QueueRecord, logs: QueueLogs): Ver
   }
 }
 
-/** COMPARE-5. `compared` were reachable throughout the comparison, and `reachable` are so now that there is a majority. */
+/** COMPARE-5. `compared` were connected throughout the comparison, and `reachable` are so now that there is a majority. */
 export function mustCompareAgain(compared: readonly NodeIncarnation[], reachable: readonly NodeIncarnation[]): boolean {
   return reachable.some(
     (peer) => !compared.some(({ node, incarnation }) => node === peer.node && incarnation === peer.incarnation),

@@ -363,3 +363,37 @@ test('a restored node compares again if its majority has changed since the compa
 
   expect(await contents(scenario)).toEqual(REPLACED)
 })
+
+test.each(['restarts', 'reconnects'])(
+  'a restored node asks again if its question has failed, and the other node %s (COMPARE-5)',
+  async (event) => {
+    const scenario = await threeNodes()
+    const { east } = scenario
+    const [restored, other] = east
+    const restore = restored.snapshotDisk()
+    await replace(scenario, restored, NEWER)
+    scenario.cutPower(east)
+    restore()
+
+    other.disk.find('messages').extraDelayMs = 10 * SLOW_DISK_MS
+    for (const node of [restored, other]) node.start()
+    await scenario.until('the node starts', () => restored.service !== undefined)
+    const request = vi.spyOn(restored.service, 'request')
+    await scenario.until('the node compares', () => request.mock.calls.some(([, name]) => name === 'log-positions'))
+
+    // The connection closes, and new ones time out. So the questions fail, although the node still counts as reachable.
+    const { control, network } = scenario.cluster
+    control.at(restored.peer).disconnect(other.id)
+    network.cut(restored.id, other.id)
+    other.disk.find('messages').extraDelayMs = 0
+    await scenario.cluster.pass(2_000)
+    expect(restored.service.reachable(other.id), 'the node counts as reachable').toBe(true)
+    if (event === 'restarts') other.crash()
+    network.heal(restored.id, other.id)
+    if (event === 'restarts') other.start()
+    await scenario.serving([restored, other])
+    await scenario.start(east)
+
+    expect(await contents(scenario)).toEqual(REPLACED)
+  },
+)

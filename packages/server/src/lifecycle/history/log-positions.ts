@@ -45,6 +45,7 @@ export class LogPositions {
   readonly #dependencies: Dependencies
   /** The nodes that are no longer asked, because they have not answered in time. */
   readonly #unresponsive = new Set<NodeId>()
+  readonly #disconnected = new Set<NodeId>()
 
   constructor(service: MetadataService, dependencies: Dependencies) {
     this.#service = service
@@ -89,9 +90,15 @@ export class LogPositions {
     return positions
   }
 
-  /** Makes the next questions wait again for the nodes that have not answered. */
+  /** COMPARE-5. True if a question has failed because the node was unreachable or had no connection. */
+  wasDisconnected(node: NodeId): boolean {
+    return this.#disconnected.has(node)
+  }
+
+  /** Forgets the failed questions, so that the next ones wait again for the nodes that have not answered. */
   retryUnresponsiveNodes(): void {
     this.#unresponsive.clear()
+    this.#disconnected.clear()
   }
 
   async #ask(node: NodeId, uids: readonly QueueUid[]): Promise<readonly LogPosition[]> {
@@ -112,6 +119,7 @@ export class LogPositions {
         log.warn('node did not respond: starting without a comparison with its replicas', { node: name })
       }
     }
+    if (unavailable >= UNAVAILABLE_MAX || !this.#service.reachable(node)) this.#disconnected.add(node)
     return []
   }
 }

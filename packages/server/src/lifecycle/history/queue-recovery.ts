@@ -67,9 +67,12 @@ export class QueueRecovery {
       queues += await this.#yield(own, batches)
 
       // COMPARE-5
-      const compared = peers.filter(({ node, incarnation }) => service.reachable(node, incarnation))
+      const compared = peers.filter(
+        ({ node, incarnation }) => service.reachable(node, incarnation) && !this.positions.wasDisconnected(node),
+      )
       await this.#awaitMajority()
       if (!mustCompareAgain(compared, service.reachablePeers())) break
+      this.positions.retryUnresponsiveNodes()
     }
     const { log } = this.#dependencies
     if (queues > 0) log.warn('other nodes have newer replicas: this node will synchronise with them', { queues })
