@@ -14,6 +14,7 @@ const COMMON = [
   'Exchanges',
   'Connections',
   'Channels',
+  'Consumers',
   'Policies',
   'Jobs',
   'Virtual hosts',

@@ -74,7 +74,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
 }
 
 /** Pages that accept a `vhost` query parameter. */
-const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'policies'])
+const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'consumers', 'policies'])
 
 function Menu(): JSX.Element {
   const here = address.value.path[0] ?? ''

@@ -18,7 +18,8 @@ const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'streams', title: 'Streams', icon: 'streams' },
     { to: 'exchanges', title: 'Exchanges', icon: 'exchanges' },
     { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications', 'refusals'] },
-    { to: 'channels', title: 'Channels', icon: 'channels', also: ['consumers'] },
+    { to: 'channels', title: 'Channels', icon: 'channels' },
+    { to: 'consumers', title: 'Consumers', icon: 'consumers' },
     { to: 'mqtt', title: 'MQTT', icon: 'mqtt', also: ['mqtt-retained'] },
     {
       to: 'cluster',

@@ -8,6 +8,7 @@ const PATHS = {
   exchanges: 'M4 12h5l4-6h7M9 12l4 6h7M17 3l3 3-3 3M17 15l3 3-3 3',
   connections: 'M9 7V3M15 7V3M7 7h10v4a5 5 0 0 1-10 0zM12 16v5',
   channels: 'M4 8h12M13 5l3 3-3 3M20 16H8M11 13l-3 3 3 3',
+  consumers: 'M3 12h11M10 8l4 4-4 4M14 4h6v16h-6',
   cluster: 'M5 4h14v6H5zM5 14h14v6H5zM8.500 7h.01M8.500 17h.01',
   policies: 'M6 3h9l4 4v14H6zM9 12h7M9 16h7M9 8h3',
   users: 'M12 12a4 4 0 1 0 0-8 4 4 0 0 0 0 8M4 21c0-4 3.500-6 8-6s8 2 8 6',

@@ -76,11 +76,6 @@ export function ChannelsPage(): JSX.Element {
       keyOf={channelKey}
       nameOf={({ name }) => name}
       filters={<VhostChoice />}
-      actions={
-        <a class="button" href={hashOf(['consumers'])}>
-          All consumers
-        </a>
-      }
       empty={<p>No channels.</p>}
     />
   )
