@@ -1,7 +1,7 @@
 // The console on a laptop's screen, with queues of the same name in several vhosts.
 import { readFileSync } from 'node:fs'
 import { chromiumPath } from '@warren/testkit/browser'
-import { beforeAll, beforeEach, describe, expect, test } from 'vitest'
+import { beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
 
 const SCREEN = { width: 1366, height: 768 }
@@ -24,7 +24,12 @@ describe.runIf(chromiumPath() !== undefined)('at 1366 pixels', () => {
       await api('PUT', `queues/${vhost}/orders`, { durable: true, arguments: ARGUMENTS })
       await publish(vhost, 2)
     }
-    await tour.declare(SESSION, { 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': 3, 'x-expires': 9e6 })
+    await tour.declare(SESSION, {
+      'x-queue-type': 'quorum',
+      'x-quorum-initial-group-size': 3,
+      'x-expires': 9e6,
+      'x-dead-letter-exchange': 'expired',
+    })
     await tour.page.reload()
   })
   beforeEach(() => tour.page.setViewportSize(SCREEN))
@@ -45,6 +50,30 @@ describe.runIf(chromiumPath() !== undefined)('at 1366 pixels', () => {
     })
     expect(hidden).toBeLessThanOrEqual(0)
     await tour.inspect('queues of several vhosts')
+  })
+
+  test('a dead letter exchange is labelled, whether an argument or a policy sets it', async () => {
+    const { page } = tour
+    const { api } = tour.console
+    await api('PUT', 'policies/staging/dlx', { pattern: '^orders$', definition: { 'dead-letter-exchange': 'parked' } })
+    onTestFinished(async () => void (await api('DELETE', 'policies/staging/dlx')))
+    await tour.open(['queues'])
+    const labelOf = (name: string) => page.getByRole('row', { name }).getByText('DLX', { exact: true })
+    await labelOf('staging').waitFor()
+    expect(await labelOf('staging').getAttribute('title')).toBe('Dead letter exchange: parked, set by a policy')
+    await labelOf(SESSION).waitFor()
+    expect(await labelOf('production').count()).toBe(0)
+  })
+
+  test('the menu leads to the consumers of the selected vhost', async () => {
+    const { page } = tour
+    await tour.open(['queues'], 'vhost=staging')
+    await page.getByRole('heading', { level: 1, name: 'Queues 1 queue' }).waitFor()
+    const entry = page.getByRole('navigation').getByRole('link', { name: 'Consumers' })
+    await entry.click()
+    await page.getByText('No consumers.', { exact: true }).waitFor()
+    expect(new URL(page.url()).hash).toBe('#/consumers?vhost=staging')
+    expect(await entry.getAttribute('aria-current')).toBe('page')
   })
 
   test('the list of idle queues has their times, which also fit and are exported', async () => {

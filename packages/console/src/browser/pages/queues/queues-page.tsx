@@ -25,6 +25,7 @@ import { bytesText, countText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES, STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
+import { DEAD_LETTER_FIELDS } from './dead-letter-label.ts'
 import { conflictOf } from './in-place/queue-change.ts'
 import { sizeText } from './message-loss.ts'
 import { idleText } from './queue-activity.tsx'
@@ -62,7 +63,7 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   }),
   textColumn('vhost', 'Vhost', { cell: ({ vhost }) => <Clipped text={vhost} /> }),
   textColumn('type', 'Type', {
-    fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments'],
+    fields: ['type', 'durable', 'auto_delete', 'exclusive', 'arguments', ...DEAD_LETTER_FIELDS],
     cell: (queue) => <TypeAndFeatures queue={queue} />,
   }),
   textColumn('policy', 'Policy', {
