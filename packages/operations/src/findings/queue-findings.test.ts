@@ -106,6 +106,14 @@ test('consumers with full hands that acknowledge less than comes are too slow, a
   ])
 })
 
+test('jobs of 700 ms that run ten at a time are acknowledged 700 ms after their delivery', () => {
+  const numbers = { consumers: 1, messagesReady: 100, messagesUnacknowledged: 10 }
+  const trend = { published: 30, publishedHourly: 30, acknowledged: 10 / 0.7, growth: 15 }
+  expect(findings(numbers, trend, { lacksConsumerCredit: true })).toMatchObject([
+    { type: 'slow_consumers', facts: { ms_until_ack: 700, messages_unacknowledged: 10, ms_per_message: 70 } },
+  ])
+})
+
 test('slow consumers with a prefetch of 1 are distinguished from those with a larger prefetch', () => {
   const trend = { published: 30, publishedHourly: 30, acknowledged: 20, growth: 10 }
   const factsWith = (messagesUnacknowledged: number, isOneServed = false) =>
@@ -237,7 +245,7 @@ test.each([
 test('figures that cannot be estimated are null', () => {
   expect(findings({ consumers: 1 }, BURST, { lacksConsumerCredit: true })).toMatchObject([
     { type: 'burst', since: null },
-    { facts: { consumers_needed: null, ms_per_message: null } },
+    { facts: { consumers_needed: null, ms_per_message: null, ms_until_ack: null } },
   ])
 })
 

@@ -157,13 +157,18 @@ const CONSUMER_CHECKS: readonly Check[] = [
     // Consumers on standby take no messages.
     const consumers = isOneServed ? 1 : numbers.consumers
     // The consumers have no credit left, so the unacknowledged count equals their total prefetch.
-    const isPrefetchOne = numbers.messagesUnacknowledged === consumers
+    const { messagesUnacknowledged: unacknowledged } = numbers
+    const isPrefetchOne = unacknowledged === consumers
     return finding(record, 'slow_consumers', {
       published_per_second: rate(published),
       acknowledged_per_second: rate(acknowledged),
       consumers,
       consumers_needed: acknowledged > 0 ? Math.ceil((consumers * published) / acknowledged) : null,
+      // The time between two acknowledgements of one consumer, which may work on several messages at once.
       ms_per_message: acknowledged > 0 ? Math.round((1000 * consumers) / acknowledged) : null,
+      messages_unacknowledged: unacknowledged,
+      // The mean time from a delivery to its acknowledgement, by Little's law.
+      ms_until_ack: acknowledged > 0 && unacknowledged > 0 ? Math.round((1000 * unacknowledged) / acknowledged) : null,
       prefetch_is_one: isPrefetchOne,
       one_at_a_time: isPrefetchOne,
     })

@@ -16,7 +16,7 @@ test('each finding has a title with its figures, and advice', () => {
   const slow = { published_per_second: 41, acknowledged_per_second: 38, consumers: 1, consumers_needed: 2 }
   expect(told('slow_consumers', { ...slow, ms_per_message: 2600 })).toEqual({
     title: 'consumers are too slow: 41/s published, 38/s acknowledged',
-    advice: 'Each message takes 2.6 s. Keeping up needs 2 consumers; there is 1.',
+    advice: 'Each consumer acknowledges a message every 2.6 s. Keeping up needs 2 consumers; there is 1.',
   })
   const holders = [{ consumer_tag: 'c1', user: 'anna', messages: 20, held_ms: 180_000 }]
   expect(told('stuck', { messages_unacknowledged: 20, holders }).advice).toContain(
@@ -30,6 +30,13 @@ test('each finding has a title with its figures, and advice', () => {
 test('an empty queue is not described as filling', () => {
   expect(told('steady', { messages: 0, growth_per_second: 9, full_in_seconds: 300 }).title).toBe(
     'healthy: the queue is empty',
+  )
+})
+
+test('slow consumers with several messages at a time are described by the time until the acknowledgement', () => {
+  const slow = { consumers: 1, consumers_needed: 3, ms_per_message: 70, ms_until_ack: 700, messages_unacknowledged: 10 }
+  expect(told('slow_consumers', slow).advice).toBe(
+    'A message takes about 700 ms from delivery to acknowledgement, with 10 unacknowledged at a time. Keeping up needs 3 consumers; there is 1.',
   )
 })
 

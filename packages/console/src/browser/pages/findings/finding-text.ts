@@ -27,6 +27,14 @@ const causeText = (obstacle: unknown): string => (typeof obstacle === 'string' ?
 const HEALTHY = 'healthy'
 const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
+/** The broker cannot see how many of its unacknowledged messages a consumer works on, so no time is called a job's. */
+function consumerPace({ ms_per_message: gapMs, ms_until_ack: ackMs, messages_unacknowledged: count }: Table): string {
+  const time = (ms: unknown): string => (number(ms) < 1000 ? `${countText(ms)} ms` : durationText(ms))
+  // A leader of an older release reports only the time between acknowledgements.
+  if (!isKnown(ackMs)) return `Each consumer acknowledges a message every ${time(gapMs)}.`
+  return `A message takes about ${time(ackMs)} from delivery to acknowledgement, with ${countText(count)} unacknowledged at a time.`
+}
+
 const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   queue_unavailable: ({ state, leader, durable, in_sync, needed, missing, restoring }) => {
     if (restoring === true)
@@ -149,13 +157,13 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     acknowledged_per_second: go,
     consumers,
     consumers_needed: needed,
-    ms_per_message: each,
     one_at_a_time: isOneAtATime,
+    ...times
   }) => ({
     title: `consumers are too slow: ${rateText(come)} published, ${rateText(go)} acknowledged`,
     advice:
       (isKnown(needed)
-        ? `Each message takes ${number(each) < 1000 ? `${countText(each)} ms` : durationText(each)}. Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
+        ? `${consumerPace(times)} Keeping up needs ${countText(needed)} consumers; there ${consumers === 1 ? 'is' : 'are'} ${countText(consumers)}.`
         : 'Add consumers or increase their prefetch.') + (isOneAtATime === true ? ROUND_TRIP : ''),
   }),
   replicas_out_of_sync: ({ mirrors_in_sync: has, mirrors_wanted: wanted, missing }) => ({
