@@ -238,7 +238,8 @@ export class ThreeNodes {
 
   announce(node): boolean {
     if (node.phase !== COMPARED || !this.#hasRaftLeader(node)) return false
-    if (recovery.mustCompareAgain(node.memory.comparedWith, this.#incarnationsFor(node))) {
+    const { hasAsked, comparedWith } = node.memory
+    if (hasAsked && recovery.mustCompareAgain(comparedWith, this.#incarnationsFor(node))) {
       node.phase = RECOVERED
       return this.#did(`${node.id} must compare again`)
     }
@@ -341,6 +342,7 @@ export class ThreeNodes {
     const view = this.#viewOf(node)
     const [queue] = recovery.comparedQueues(view)
     const verdict = queue === undefined ? { kind: 'follow' } : decide(view, queue)
+    node.memory.hasAsked = verdict.kind === 'compare' // A start that needs no comparison does not repeat it.
     if (verdict.kind !== 'compare') return verdict
     if (verdict.replicas.some((id) => this.node(id).phase < RECOVERED)) return undefined
 
