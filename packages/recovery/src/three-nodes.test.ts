@@ -130,8 +130,8 @@ function run(scenario, failure?) {
 function outcomeOf({ type, history, disk }, { cluster, continuesWithoutFailedNode, hasEnded }): string {
   if (!hasEnded) return 'violation: the nodes never settle'
   if (!cluster.canConfirm) {
-    // The replicas that remain may lack messages, so an operator must remove the member ("Rejoining after a disk loss"
-    // in docs/clustering.md). A quorum queue or stream always has a second complete replica.
+    // The replicas that remain may lack messages, so an operator must remove the member ("Failures" in
+    // docs/guarantees.md). A quorum queue or stream always has a second complete replica.
     return type === 'mirrored' && cluster.hasOnlyEmptyCompleteReplicas
       ? 'the only complete replica is empty'
       : 'violation: waits for ever'
@@ -148,7 +148,7 @@ function outcomeOf({ type, history, disk }, { cluster, continuesWithoutFailedNod
     return isStated ? 'a restored disk has served without a record' : `violation: loses ${lost}`
   }
 
-  // With fewer replicas in sync, see "Failover just after an outage" in docs/guarantee-limits.md.
+  // With fewer replicas in sync or a faulty disk, see "Failover just after an outage" in guarantee-limits.md.
   const mustContinue = type !== 'mirrored' && disk.fault === 'intact' && HISTORIES[history].before === undefined
   return mustContinue && !continuesWithoutFailedNode ? 'violation: a majority waits for the failed node' : 'safe'
 }
