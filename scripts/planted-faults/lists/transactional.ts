@@ -179,6 +179,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       "if (isGroup && outcome.kind !== 'committed')",
       'GROUPED-4',
     ],
+    'groups-repeat-a-closed-member': ['!client.isOpen && removals.size > 0', 'false', 'GROUPED-7'],
     'groups-start-after-a-requeue': ['if (round !== undefined) this.#startWaiting(round)', '', 'GROUPED-7'],
   }),
   ...faultsIn('commits', `${COMMITS}/two-phase-commit.ts`, CONCURRENT_TEST, {

@@ -18,7 +18,7 @@ function grouping() {
 
   const add = (name: number, { targets = [TARGET], copies = 1, copiedBytes = 100, ...fields } = {}) => {
     const removals = new Map([[1, { acks: [name], discards: [] }]])
-    const commit = { publishes: [{ name }], removals, client: {}, ...fields }
+    const commit = { publishes: [{ name }], removals, client: { isOpen: true }, ...fields }
     grouper.add(commit, targets, { copies, copiedBytes }, (outcome) => {
       expect(outcomes.has(name), 'one outcome').toBe(false)
       outcomes.set(name, outcome)
@@ -232,6 +232,25 @@ test("a closing channel starts the group of its commit, and no other client's (G
   grouper.startWaitingOf(client)
   expect(running()).toEqual([[1, 2]])
   expect(time.pendingTimers).toBe(0)
+})
+
+test('a closed member of a rolled-back group is repeated only if it removes no message (GROUPED-7)', () => {
+  for (const [removals, repeated] of [
+    [undefined, [[1]]],
+    [new Map(), [[1], [2]]],
+  ]) {
+    const { time, outcomes, add, running, endAll, occupy } = grouping()
+    const fields = removals && { removals }
+    occupy(fields)
+    add(1, fields)
+    const { client } = add(2, fields)
+    time.advance(WAIT_MS_MAX)
+    client.isOpen = false
+    endAll(ROLLED_BACK)
+    time.step()
+    expect(running()).toEqual(repeated)
+    expect(outcomes.get(2)).toBe(removals === undefined ? ROLLED_BACK : undefined)
+  }
 })
 
 test('no client receives its outcome during the call of another', () => {

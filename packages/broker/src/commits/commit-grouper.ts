@@ -17,13 +17,14 @@
  * GROUPED-6 A group crosses no limit that each member respects. A queue that refuses the sum rolls the group back. For the
  * other limits, a commit is a member only if a full group of such commits would fit.
  * GROUPED-7 A waiting commit starts before its channel closes. The channel's messages would otherwise be requeued first,
- * and the commit could then remove a message that another worker holds.
+ * and the commit could then remove a message that another worker holds. For the same reason, a member that removes
+ * messages is not made alone after its channel has closed. It stays rolled back, which its client can no longer learn.
  * GROUPED-8 A member has its outcome only when the whole group has. Its channel waits for that, so the client's later
  * publishes and commits follow its commit (DECIDE-5).
  */
 import { assert, type Clock, type LogIndex, present, type QueueUid, type Timer, type Timers } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Commit, CommitDone, Removals } from './commit.ts'
+import type { Commit, CommitDone, CommitOutcome, Removals } from './commit.ts'
 import type { CommitSize } from './commit-plan.ts'
 import { DEADLINE_MS } from './commit-protocol.ts'
 import { ALONE, type CommitTerms } from './two-phase-commit.ts'
@@ -167,7 +168,7 @@ export class CommitGrouper {
       this.#ended(round, members.length, nowMs - startMs)
 
       const mayRepeat = isGroup && outcome.kind === 'rolledBack' // GROUPED-3, GROUPED-4
-      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN) this.#dissolve(members)
+      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN) this.#dissolve(members, outcome)
       else for (const { done } of members) done(outcome) // GROUPED-8
     })
   }
@@ -196,10 +197,15 @@ export class CommitGrouper {
   }
 
   /** GROUPED-3. The members start in the next turn, because a storage limit counts admitted bytes until then (QUOTA-1). */
-  #dissolve(members: readonly Member[]): void {
+  #dissolve(members: readonly Member[], rollback: CommitOutcome): void {
     this.counts.dissolvedGroups += 1
     this.#dependencies.timers.soon(() => {
-      for (const member of members) this.#startAlone(member)
+      for (const member of members) {
+        const { client, removals } = member.commit
+        const isRequeued = !client.isOpen && removals.size > 0 // GROUPED-7
+        if (isRequeued) member.done(rollback)
+        else this.#startAlone(member)
+      }
     })
   }
 

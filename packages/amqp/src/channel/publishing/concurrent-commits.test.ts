@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { beginTransaction, COMMIT, drainQueues, PERSISTENT } from '../../../test-support/commit-clients.ts'
 import { openClient } from '../../../test-support/stream-clients.ts'
+import { consumeOf } from '../../../test-support/test-client.ts'
 
 const [OK, ROLLED_BACK] = ['tx.commit-ok', 'channel.close']
 const NAMES = ['x', 'y', 'z']
@@ -203,6 +204,32 @@ test('the message of a member that disconnects while it waits is not delivered a
   cluster.node('b').disk.proceed()
   expect(await outcomesOf([x, z])).toEqual([OK, OK])
   expect(await drain()).toEqual(['out: x', 'out: y', 'out: z'])
+})
+
+test.each([
+  { in: 'a', out: 'b' },
+  { in: 'b', out: 'a' },
+  { in: 'b', out: 'c' },
+])('a closed member of a rolled-back group on %j leaves its message to the next worker (GROUPED-7)', async (places) => {
+  const limit = { 'x-max-length-bytes': 1_000, 'x-overflow': 'reject-publish' }
+  const { cluster, worker, commitTogether, outcomesOf, drain } = await open(places, limit)
+  const [x, y] = [await worker('x', 'x'.repeat(2_000)), await worker('y')]
+  const next = await beginTransaction(cluster, undefined, [])
+  await next.call(1, { kind: 'basic.qos', prefetchSize: 0, prefetchCount: 1, global: false })
+  await next.call(1, consumeOf('in', 'next'))
+  commitTogether([x, y])
+  y.connection.forceClose('closed by an operator', 'closedByOperator')
+  expect(await outcomesOf([x])).toEqual([ROLLED_BACK])
+  expect(countsOf(cluster).dissolvedGroups).toBe(1)
+
+  expect(String((await next.next()).body)).toBe('y')
+  next.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
+  next.publish(1, 'out', 'y again', PERSISTENT)
+  next.send(1, COMMIT)
+  expect(await outcomesOf([next])).toContain(OK)
+  next.vanish()
+  await cluster.quiet()
+  expect(await drain()).toEqual(['in: x', 'out: y again'])
 })
 
 test("a group succeeds once, at whichever step its queues' leader is killed", async () => {
