@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const AREA = 'runs'
 const TEST = 'test/sim/runs.test.ts'
+const SCRIPTED = 'packages/amqp/src/channel/publishing/runs.test.ts'
 const LOCAL = 'packages/broker/src/queues/local'
 const PUBLISHING = 'packages/session/src/publishing'
 
@@ -44,5 +45,24 @@ export const RUN_FAULTS: readonly PlantedFault[] = [
       'if (this.logSequence > 0) this.#pending.add(',
       'if (this.logSequence > 0 && runLength > 1) ofRun.partDone(seqNo)\n    else if (this.logSequence > 0) this.#pending.add(',
     ],
+  }),
+  ...faultsIn(AREA, `${PUBLISHING}/publish-run-reader.ts`, SCRIPTED, {
+    'passes-the-firehose': ['tap.isOn || ', ''],
+    'passes-a-rate-limit': ['broker.meters.isOn || ', ''],
+  }),
+  ...faultsIn(AREA, `${PUBLISHING}/publisher.ts`, SCRIPTED, {
+    'passes-an-interceptor': ['this.isIntercepting ? undefined : following', 'following'],
+  }),
+  ...faultsIn(AREA, `${LOCAL}/admission.ts`, SCRIPTED, {
+    'passes-a-selector': ['readsIds || this.#filter !== undefined', 'readsIds', 'PUBLISHRUN-3'],
+  }),
+  ...faultsIn(AREA, `${LOCAL}/pump/machine-host.ts`, TEST, {
+    'mirrors-keep-acknowledged-messages': [
+      'mirrors?.settled(index)',
+      'if (i === 0) mirrors?.settled(index)',
+      'ACKRUN-1',
+    ],
+    'log-keeps-acknowledged-messages': ['this.settled.add(index)', 'if (i === 0) this.settled.add(index)', 'ACKRUN-1'],
+    'releases-one-acknowledged-message': ['run.positions, run.count)', 'run.positions, 1)', 'ACKRUN-1'],
   }),
 ]
