@@ -191,13 +191,13 @@ test("a member whose message is another member's duplicate succeeds, and the que
   expect(await drain()).toEqual(['out: x', 'out: once', 'out: y'])
 })
 
-test('the message of a member that disconnects while it waits is not delivered again (GROUPED-7)', async () => {
+test('the message of a member that is closed while it waits is not delivered again (GROUPED-7)', async () => {
   const { cluster, other, workers, commitTogether, outcomesOf, drain } = await open()
   const [x, y, z] = await workers()
   cluster.node('b').disk.hold()
   commitTogether([x, y, z])
   await cluster.quiet()
-  y.vanish()
+  y.connection.forceClose('closed by an operator', 'closedByOperator') // A lost connection would wait for its commit.
   await cluster.quiet()
   expect(await drainQueues(other, ['in'])).toEqual([])
 
