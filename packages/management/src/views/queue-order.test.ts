@@ -35,3 +35,8 @@ test('the rates of the leaders are known before anybody has looked twice', async
   const numbers = [{ recent: { publish: 3 } }, { recent: { publish: 12 } }, {}, undefined]
   expect(await names('message_stats.publish_details.rate', numbers, true)).toBe('a c b gone')
 })
+
+test('message groups and duplicates are sorted without the JSON of every queue', async () => {
+  expect(await names('message_groups', [{ messageGroups: 7 }, { messageGroups: 2 }, {}, undefined])).toBe('b gone a c')
+  expect(queueOrder('messages_deduplicated')?.needsNumbers).toBe(true)
+})

@@ -1,5 +1,6 @@
 /** Sorts queues by one field without building the JSON of each, because only one page of thousands is returned. */
 
+import { countersListedAs } from '@warren/broker'
 import { ITEM_US } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
@@ -49,6 +50,8 @@ const ORDERS: ReadonlyMap<string, QueueOrder> = new Map([
   ['messages_ready', ofNumbers((one) => one.messagesReady)],
   ['messages_unacknowledged', ofNumbers((one) => one.messagesUnacknowledged)],
   ['messages_delayed', ofNumbers(({ messagesDelayed = 0 }) => messagesDelayed)],
+  ['message_groups', ofNumbers(({ messageGroups }) => messageGroups)],
+  ...countersListedAs('field').map(({ name, read }) => [name, ofNumbers(read)] as const),
   ['message_bytes', ofNumbers((one) => one.messageBytesReady + one.messageBytesUnacknowledged)],
   ['message_bytes_ready', ofNumbers((one) => one.messageBytesReady)],
   ['message_bytes_unacknowledged', ofNumbers((one) => one.messageBytesUnacknowledged)],

@@ -5,11 +5,23 @@ import { DAY_MS, HOUR_MS, Rates } from './rates.ts'
 const rate = (rates: Rates, publish: number) =>
   rates.of('q', { publish }).details({ publish }, 'msg_rates')['publish_details']
 
-test('a rate is the growth between two looks five seconds apart, and stays until the next', () => {
+test('the first rate is known after one second, and the next one five seconds later', () => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  rate(rates, 100)
+  nowMs = 1_000
+  expect(rate(rates, 120)).toEqual({ rate: 20 })
+  nowMs = 5_999
+  expect(rate(rates, 269)).toEqual({ rate: 20 })
+  nowMs = 6_000
+  expect(rate(rates, 270)).toEqual({ rate: 30 })
+})
+
+test('a rate is the growth between two samples, and stays until the next', () => {
   let nowMs = 0
   const rates = new Rates(() => nowMs)
   expect(rate(rates, 100)).toEqual({ rate: 0 })
-  nowMs = 4_000
+  nowMs = 999
   expect(rate(rates, 900)).toEqual({ rate: 0 })
   nowMs = 10_000
   expect(rate(rates, 1_100)).toEqual({ rate: 100 })

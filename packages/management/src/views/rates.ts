@@ -1,6 +1,7 @@
 /**
  * Rates and history of counters. A sample is recorded when a request or the `StatisticsSampler` reads the counters,
- * at most every five seconds (RabbitMQ's interval). A rate is the growth between the last two samples.
+ * at most every five seconds (RabbitMQ's interval). A rate is the growth between the last two samples. The second sample
+ * may follow the first after one second, so that a subject which only requests sample soon has a rate.
  *
  * Memory is bounded per subject: samples older than ten minutes are thinned, and a run of unchanged samples is stored
  * as its first and last.
@@ -9,6 +10,8 @@ import type { Counted, Rate } from '@warren/operations/types'
 import { badRequest } from '../http/http-error.ts'
 
 export const INTERVAL_MS = 5_000
+/** A shorter interval would make the first rate depend on single messages, and on how long a request takes. */
+const FIRST_INTERVAL_MS = 1_000
 export const HOUR_MS = 3_600_000
 export const DAY_MS = 24 * HOUR_MS
 /** How long samples keep their full resolution. Also the default retention. */
@@ -82,7 +85,8 @@ export class Rates {
     subject.retentionMs = Math.max(subject.retentionMs, retentionMs)
     const { samples } = subject
     const last = samples.at(-1)
-    if (last !== undefined && nowMs - last[0] < INTERVAL_MS) return subject
+    const intervalMs = samples.length === 1 ? FIRST_INTERVAL_MS : INTERVAL_MS
+    if (last !== undefined && nowMs - last[0] < intervalMs) return subject
     const added = Object.keys(counters).filter((name) => !subject.names.includes(name))
     if (added.length > 0) subject.names = this.#shared([...subject.names, ...added])
     // `concat` allocates the exact length, whereas a spread leaves spare capacity.
