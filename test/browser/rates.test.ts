@@ -1,18 +1,21 @@
-// Rates before their second sample, and rates of consumers and disks.
+// Rates and trends on a page's first visit, and rates of consumers and disks.
 
+import { setTimeout } from 'node:timers/promises'
 import { chromiumPath } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
 import { type ConfirmChannel, connect } from 'amqplib'
 import type { Locator } from 'playwright-core'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { ConsoleTour } from './support/console-tour.ts'
+import { holdRepeatedRequests } from './support/repeated-requests.ts'
 
-const NOT_YET = 'Not available yet: a rate needs two samples, 5 s apart.'
+const NOT_YET = 'Not available yet: a rate needs two samples.'
+const ABOVE_ZERO = /^(?!0(?: B)?\/s$)\d.*\/s$/
 
 describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(2)
   beforeAll(async () => {
-    // With refresh off, the first response stays on screen however slow the machine is.
+    // With refresh off, a page shows only what it loads when it is opened.
     await tour.page.locator('.bar summary').click()
     await tour.page.getByLabel('Refresh').selectOption('off')
     await tour.page.locator('.bar summary').click()
@@ -29,6 +32,21 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     return client.createConfirmChannel()
   }
 
+  /** Publishes one message after another until the test ends. */
+  function keepPublishing(channel: ConfirmChannel, exchange: string, routingKey: string): void {
+    let isOver = false
+    const publishing = (async () => {
+      while (!isOver) {
+        channel.publish(exchange, routingKey, Buffer.from('x'))
+        await Promise.all([channel.waitForConfirms(), setTimeout(20)])
+      }
+    })()
+    onTestFinished(() => {
+      isOver = true
+      return publishing
+    })
+  }
+
   /** Reloads until the page has `wanted`, waiting for `anchor` each time. */
   function lookUntil(anchor: Locator, wanted: Locator): Promise<void> {
     return until(
@@ -43,21 +61,42 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   }
 
   test.each(['exchanges', 'channels', 'connections', 'applications'])(
-    'the list of %s shows a dash with a tooltip until a rate has two samples',
+    'the list of %s shows a dash with a tooltip, and then a rate without a refresh',
     async (list) => {
       const name = `new-${list}`
       const channel = await channelOf(name)
       await channel.assertExchange(name, 'fanout')
-      channel.publish(name, '', Buffer.from('x'))
+      keepPublishing(channel, name, '')
       await channel.waitForConfirms()
+      const release = await holdRepeatedRequests(tour.page)
       await tour.open([list], list === 'channels' ? '' : `name=${name}`)
       await tour.page.getByRole('heading', { level: 1, name: list }).waitFor()
       const row = tour.page.locator('tbody tr')
       await row.getByTitle(NOT_YET).first().getByText('–').waitFor()
       expect(await row.getByText(/\/s$/).count()).toBe(0)
-      if (list === 'exchanges') await lookUntil(row, row.getByText('0/s'))
+      release()
+      await row.getByText(ABOVE_ZERO).first().waitFor()
     },
   )
+
+  test('the page of an exchange has a rate before its chart has samples', async () => {
+    const channel = await channelOf('charted')
+    await channel.assertExchange('charted', 'fanout')
+    keepPublishing(channel, 'charted', '')
+    await channel.waitForConfirms()
+    await tour.open(['exchanges', '/', 'charted'])
+    await tour.page.getByRole('figure').getByText(ABOVE_ZERO).first().waitFor()
+  })
+
+  test('the list of queues has a trend as soon as it is loaded', async () => {
+    const { page } = tour
+    const channel = await channelOf('backlog')
+    await channel.assertQueue('backlog')
+    keepPublishing(channel, '', 'backlog')
+    await tour.open(['queues'], 'name=backlog')
+    // A reload clears the page's memory, so the trend can only come from the node's history.
+    await lookUntil(page.getByRole('link', { name: 'backlog' }), page.getByRole('img', { name: 'growing' }))
+  })
 
   test('each consumer of one channel has its own counts and rates', async () => {
     const { page } = tour

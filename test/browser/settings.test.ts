@@ -10,6 +10,7 @@ import { connect } from 'amqplib'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { startConsole } from './support/console-cluster.ts'
 import { AWKWARD, ConsoleTour, LISTS } from './support/console-tour.ts'
+import { holdRepeatedRequests } from './support/repeated-requests.ts'
 
 /** Ends with a right-to-left override. */
 const TURNED = `${AWKWARD}\u202e`
@@ -191,12 +192,14 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await tour.open(['queues']) // Otherwise the page keeps polling the deleted object.
       await console.api('DELETE', 'vhosts/fresh')
     })
+    const release = await holdRepeatedRequests(page)
     await tour.open([], 'vhost=fresh')
     const rate = page
       .getByRole('row', { name: /^Connections/ })
       .getByRole('cell')
       .nth(1)
     await rate.getByText('–').waitFor()
+    release()
     await rate.getByText(/\d\/s$/).waitFor()
   })
 

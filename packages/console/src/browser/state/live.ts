@@ -2,21 +2,20 @@
 import { effect, signal } from '@preact/signals'
 import { useEffect, useState } from 'preact/hooks'
 import { ApiError, callApi } from './api.ts'
-import { pauseMs } from './pace.ts'
+import { hasUnknownRate, pauseMs } from './pace.ts'
 import { isOver } from './session.ts'
 import { refresh } from './settings.ts'
 
 export interface Live<Value> {
   /** The last successful response. */
   readonly value: Value | undefined
-  readonly fetchedAtMs: number
   /** The path that `value` came from. */
   readonly path: string
   /** Set if the last request failed. */
   readonly error: ApiError | undefined
 }
 
-const NOTHING = { value: undefined, fetchedAtMs: 0, path: '', error: undefined } as const
+const NOTHING = { value: undefined, path: '', error: undefined } as const
 const changes = signal(0)
 /** When the last response arrived, and whether the node has stopped responding. */
 export const lastResponse = signal<{ readonly atMs: number; readonly isLost: boolean }>({
@@ -50,6 +49,9 @@ class Watch<Value> {
   #isAsking = false
   #isStale = false
   #failures = 0
+  #hasResponse = false
+  /** Only the first response sets this. Otherwise a list whose connections keep changing would be polled every second. */
+  #needsSecondSample = false
   /** The value of `changes` at the last request. */
   #observedChanges = changes.peek()
 
@@ -93,8 +95,10 @@ class Watch<Value> {
     try {
       const value = await callApi<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
       this.#failures = 0
+      this.#needsSecondSample = !this.#hasResponse && hasUnknownRate(value)
+      this.#hasResponse = true
       lastResponse.value = { atMs: Date.now(), isLost: false }
-      this.#tell(() => ({ value, fetchedAtMs: Date.now(), path: this.#path, error: undefined }))
+      this.#tell(() => ({ value, path: this.#path, error: undefined }))
     } catch (error) {
       if (this.#abort.signal.aborted) return
       const failure = error instanceof ApiError ? error : new ApiError(0, String(error))
@@ -107,18 +111,19 @@ class Watch<Value> {
     this.#rest(performance.now() - startedMs)
   }
 
-  /** Accepts a response that the node cached for other viewers, except after a change. */
+  /** Accepts a response that the node cached for other viewers, except after a change and for a second sample. */
   #age(): Readonly<Record<string, string>> {
     const isChanged = this.#observedChanges !== changes.peek()
     this.#observedChanges = changes.peek()
     const seconds = Math.floor(Number(refresh.peek())) - 1
-    return isChanged || !(seconds > 0) ? {} : { 'cache-control': `max-age=${seconds}` }
+    return isChanged || this.#needsSecondSample || !(seconds > 0) ? {} : { 'cache-control': `max-age=${seconds}` }
   }
 
   #rest(tookMs: number): void {
     const isOff = !this.#isLive || refresh.peek() === 'off'
     const intervalMs = isOff ? undefined : Number(refresh.peek()) * 1000
-    const pause = this.#isStale ? 0 : pauseMs({ intervalMs, tookMs, failures: this.#failures })
+    const poll = { intervalMs, tookMs, failures: this.#failures, needsSecondSample: this.#needsSecondSample }
+    const pause = this.#isStale ? 0 : pauseMs(poll)
     if (pause === undefined) return
     this.#timer = setTimeout(() => {
       this.#timer = undefined

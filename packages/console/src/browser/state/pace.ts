@@ -2,6 +2,8 @@
 
 const RETRY_MS = [1_000, 2_000, 4_000, 8_000, 16_000, 30_000]
 const SLOW_MS = 1_000
+/** The node accepts the second sample of a counter this long after the first. */
+const SECOND_SAMPLE_MS = 1_000
 
 export interface Poll {
   /** Undefined if automatic refresh is off. */
@@ -9,11 +11,23 @@ export interface Poll {
   readonly tookMs: number
   /** The number of consecutive failed requests. */
   readonly failures: number
+  /** Whether this was the first response, and it had a rate that needs a second sample. */
+  readonly needsSecondSample?: boolean
 }
 
 /** Returns undefined if no poll is due. The interval doubles when the node responds slowly. */
-export function pauseMs({ intervalMs, tookMs, failures }: Poll): number | undefined {
+export function pauseMs({ intervalMs, tookMs, failures, needsSecondSample }: Poll): number | undefined {
   if (failures > 0) return RETRY_MS[Math.min(failures, RETRY_MS.length) - 1]
+  // The second sample completes the page, so it is also taken if automatic refresh is off.
+  if (needsSecondSample === true && tookMs <= SLOW_MS) return SECOND_SAMPLE_MS
   if (intervalMs === undefined) return undefined
   return tookMs > SLOW_MS ? intervalMs * 2 : intervalMs
+}
+
+/** Whether an API response has a rate of null, at any depth. */
+export function hasUnknownRate(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return Object.entries(value).some(
+    ([name, inner]) => (name.endsWith('_details') && inner?.rate === null) || hasUnknownRate(inner),
+  )
 }

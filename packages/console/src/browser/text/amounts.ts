@@ -2,9 +2,9 @@
 
 export const UNKNOWN = '–'
 
-export const RATES_ARE_MEANS = 'Rates are averages between the last two samples, at least 5 s apart.'
+export const RATES_ARE_MEANS = 'Rates are averages between the last two samples, usually 5 s apart.'
 
-export const NO_RATE_YET = 'Not available yet: a rate needs two samples, 5 s apart.'
+export const NO_RATE_YET = 'Not available yet: a rate needs two samples.'
 
 const WHOLE = new Intl.NumberFormat('en-US', { maximumFractionDigits: 0 })
 const SHORT = new Intl.NumberFormat('en-US', { maximumFractionDigits: 1 })

@@ -25,7 +25,7 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { changeQuery, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import type { Channel, Connection } from '../../state/api-types.ts'
+import { type Channel, type Connection, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, trafficText } from '../../text/amounts.ts'
@@ -170,7 +170,7 @@ export function ConnectionsPage(): JSX.Element {
 }
 
 export function ConnectionPage({ name }: { readonly name: string }): JSX.Element {
-  const path = withQuery(apiPath('connections', name), historyQuery(['data_rates'], rangeOf()))
+  const path = withQuery(apiPath('connections', name), { ...historyQuery(['data_rates'], rangeOf()), ...UNKNOWN_RATES })
   const { value: connection, error } = useLive<Connection>(path)
   const columns = relevantColumns(CHANNEL_COLUMNS)
   const channels = useLive<readonly Channel[]>(

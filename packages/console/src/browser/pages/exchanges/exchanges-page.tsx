@@ -19,6 +19,7 @@ import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import { UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { mayAccess, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
@@ -188,7 +189,7 @@ const DELAYED = { id: 'delayed', title: 'Delayed' } as const
 /** `name` comes from the URL, where the default exchange is `amq.default`. */
 export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
   const { value: exchange, error } = useLive<Exchange>(
-    withQuery(apiPath('exchanges', vhost, name), historyQuery(['msg_rates'], rangeOf())),
+    withQuery(apiPath('exchanges', vhost, name), { ...historyQuery(['msg_rates'], rangeOf()), ...UNKNOWN_RATES }),
   )
   const isDefault = name === DEFAULT_EXCHANGE
   const permissions = usePermissions('exchanges', vhost, exchange === undefined ? undefined : name)

@@ -4,6 +4,7 @@ import type { ObjectName, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
+import { historyQuery } from '../../parts/chart/history.tsx'
 import { Sparkline } from '../../parts/chart/sparkline.tsx'
 import { AddressChoice } from '../../parts/choice.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
@@ -31,6 +32,7 @@ import { sizeText } from './message-loss.ts'
 import { idleText } from './queue-activity.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
 import { TypeAndFeatures } from './queue-features.tsx'
+import { trendOf } from './queue-trend.ts'
 import { shortNodeName } from './short-node-name.ts'
 
 function queueKey({ vhost, name }: ObjectName): string {
@@ -93,8 +95,9 @@ const QUEUE_COLUMNS: readonly Column<Queue>[] = [
   {
     id: 'trend',
     title: 'Trend',
-    fields: ['messages'],
-    cell: (queue, atMs) => <Sparkline name={queueKey(queue)} value={queue.messages} atMs={atMs} />,
+    fields: ['messages', 'messages_details.samples.sample'],
+    query: historyQuery(['lengths'], 'minute'),
+    cell: (queue) => <Sparkline values={trendOf(queue)} />,
   },
   rate('publish', 'Incoming'),
   rate('deliver_get', 'Outgoing'),

@@ -3,6 +3,7 @@
 import type { Counted, Rate } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { address } from '../../state/address-bar.ts'
+import { isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { AddressChoice } from '../choice.tsx'
 import { type Point, ratesOf, type Series } from './scale.ts'
@@ -49,11 +50,16 @@ export function lengthSeries(counted: Counted | undefined): readonly Series[] {
 export type RateLine = readonly [field: string, name: string, colour: number]
 
 export function rateSeries(counted: Counted | undefined, lines: readonly RateLine[]): readonly Series[] {
-  return lines.map(([field, name, colour]) => ({
-    name,
-    colour,
-    points: ratesOf(pointsOf(counted?.[`${field}_details`])),
-  }))
+  return lines.map(([field, name, colour]) => ({ name, colour, points: ratePoints(counted?.[`${field}_details`]) }))
+}
+
+/** Until the history spans a whole step, the only point is the current rate, which the legend shows. */
+function ratePoints(details: Rate | number | undefined): readonly Point[] {
+  const samples = pointsOf(details)
+  const points = ratesOf(samples)
+  const rate = typeof details === 'object' ? details.rate : undefined
+  const newest = samples.at(-1)
+  return points.length === 0 && newest !== undefined && isKnown(rate) ? [{ atMs: newest.atMs, value: rate }] : points
 }
 
 /** The publishes that got a `basic.nack`, or its equivalent in another protocol. */

@@ -14,6 +14,8 @@ export interface Column<Row> {
   readonly title: string
   /** The API fields that the column needs. */
   readonly fields?: readonly string[]
+  /** Query parameters without which the API omits these fields. */
+  readonly query?: Readonly<Record<string, number>>
   /** The field to sort by. Without one, the column is not sortable. */
   readonly sort?: string
   readonly isNumber?: boolean
@@ -23,8 +25,7 @@ export interface Column<Row> {
   readonly isMain?: boolean
   /** The cell is the row header. */
   readonly isHead?: boolean
-  /** `atMs` is when the row was fetched. */
-  readonly cell: (row: Row, atMs: number) => ComponentChildren
+  readonly cell: (row: Row) => ComponentChildren
   /** The CSV value. Without one, the column is not exported. */
   readonly text?: (row: Row) => Cell
 }

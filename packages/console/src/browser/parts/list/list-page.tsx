@@ -109,7 +109,6 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
               selected={selected}
               columns={shown}
               isOneLine={props.isOneLine}
-              atMs={live.fetchedAtMs}
               sort={wanted.sort}
               onSort={(sort) => changeQuery({ sort, page: undefined }, true)}
               onSelect={bulk === undefined ? undefined : select}
@@ -140,7 +139,8 @@ function pathOf<Row>(
 /** Loads the page selected by the URL. `page` is undefined while loading. */
 function usePage<Row>(props: ListPageProps<Row>, shown: readonly Column<Row>[], wanted: Selection) {
   const { isPaged, nameOf } = props
-  const live: Live<Page<Row> | readonly Row[]> = useLive(pathOf(props, shown, wanted))
+  const parameters = Object.fromEntries(shown.flatMap(({ query = {} }) => Object.entries(query)))
+  const live: Live<Page<Row> | readonly Row[]> = useLive(withQuery(pathOf(props, shown, wanted), parameters))
   const { value } = live
   useEffect(() => {
     // The requested page no longer exists because rows were deleted.

@@ -16,7 +16,6 @@ interface TableProps<Row> {
   readonly empty?: string
   /** Shortens the cells instead of wrapping them, except on a small screen. */
   readonly isOneLine?: boolean | undefined
-  readonly atMs?: number
   /** A field name, prefixed with `-` for descending order. */
   readonly sort?: string
   readonly onSort?: (sort: string) => void
@@ -26,7 +25,7 @@ interface TableProps<Row> {
 }
 
 export function Table<Row>(props: TableProps<Row>): JSX.Element {
-  const { label, columns, rows, keyOf, empty, atMs = 0, selected, onSelect } = props
+  const { label, columns, rows, keyOf, empty, selected, onSelect } = props
   const table = useRef<HTMLTableElement>(null)
   useLayoutEffect(() => {
     if (table.current !== null) keepWidths(table.current)
@@ -57,7 +56,7 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
                   </td>
                 )}
                 {columns.map((column) => (
-                  <Value key={column.id} column={column} row={row} atMs={atMs} />
+                  <Value key={column.id} column={column} row={row} />
                 ))}
               </tr>
             )
@@ -86,8 +85,8 @@ function keepWidths({ tHead, tBodies }: HTMLTableElement): void {
   }
 }
 
-function Value<Row>({ column, row, atMs }: { column: Column<Row>; row: Row; atMs: number }): JSX.Element {
-  const content = shown(column.cell(row, atMs))
+function Value<Row>({ column, row }: { column: Column<Row>; row: Row }): JSX.Element {
+  const content = shown(column.cell(row))
   if (column.isHead === true)
     return (
       <th scope="row" class={classOf(column)}>
