@@ -22,15 +22,18 @@ test('a stream that opens before the former leader steps down leaves no extra me
   // Deliver the replication session after the metadata has changed, but before the queue receives its event.
   const metadata = former.metadata.current
   const apply = metadata.apply.bind(metadata)
-  vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {
+  let isDelivered = false
+  vi.spyOn(metadata, 'apply').mockImplementation((index, proposal) => {
     const applied = apply(index, proposal)
+    if (proposal.command.kind !== 'transferLeader') return applied
     cluster.network.port(B).release(A)
-    expect(cluster.network.port(B).deliverOne()).toBe(true)
+    isDelivered = cluster.network.port(B).deliverOne()
     return applied
   })
   former.metadata.isLagging = false
   await cluster.quiet()
 
+  expect(isDelivered, 'the session arrived between the command and its event').toBe(true)
   expect(cluster.record(B, uid).syncSet).toEqual([B, A])
   expect(cluster.node(B).directory.localQueue(uid)?.storedRuns().total).toBe(1)
   expect(former.directory.replica(uid)?.size).toBe(1)

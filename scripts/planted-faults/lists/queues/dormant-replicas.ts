@@ -5,21 +5,18 @@ const AREA = 'dormant-replicas'
 const QUEUES = 'packages/broker/src/queues'
 const DORMANT = `${QUEUES}/local/dormant`
 const SCRIPTED = `${QUEUES}/mirror/dormant-replica.test.ts`
-const SIMULATION = 'test/sim/quorum.test.ts'
 
 export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn(AREA, `${QUEUES}/mirror/replica.ts`, SIMULATION, {
+  ...faultsIn(AREA, `${QUEUES}/mirror/replica.ts`, SCRIPTED, {
     'a-replica-wakes-without-its-messages': [
       'if (dormant.size > 0) this.#messages.addInSlices(dormant.feed())',
       '',
       'SLEEP-2',
     ],
+    'a-replica-forgets-its-producers': ['dormant.producers = this.notes.producers.pack()', '', 'SLEEP-2'],
   }),
   ...faultsIn(AREA, `${QUEUES}/local/dormant-queue.ts`, SCRIPTED, {
     'a-dormant-leader-confirms-alone': ['if (this.isReplicated) return true', '', 'VISIT-2'],
-  }),
-  ...faultsIn(AREA, `${QUEUES}/mirror/replica.ts`, SCRIPTED, {
-    'a-replica-forgets-its-producers': ['dormant.producers = this.notes.producers.pack()', '', 'SLEEP-2'],
   }),
   ...faultsIn(AREA, `${QUEUES}/local/local-queue.ts`, SCRIPTED, {
     'a-leader-forgets-its-producers': [

@@ -175,6 +175,12 @@ describe('waking', () => {
     expect(await drain('c', 3)).toEqual(['one', 'two', 'three', ''])
   })
 
+  test('a replica wakes with its messages, so the leader does not send them again (SLEEP-2)', async () => {
+    const { cluster, publish } = await dormant()
+    await publish('a', 'three')
+    expect(cluster.nodes.map(({ messageLog }) => messageLog.liveMessages)).toEqual([3, 3, 3])
+  })
+
   test.each([
     ['the same leader', false],
     ['the next leader', true],
@@ -343,15 +349,18 @@ describe('a change of leader', () => {
     // The session arrives after the metadata has changed, but before the queue receives its event.
     const metadata = former.metadata.current
     const apply = metadata.apply.bind(metadata)
-    vi.spyOn(metadata, 'apply').mockImplementationOnce((index, proposal) => {
+    let isDelivered = false
+    vi.spyOn(metadata, 'apply').mockImplementation((index, proposal) => {
       const applied = apply(index, proposal)
+      if (proposal.command.kind !== 'transferLeader') return applied
       cluster.network.port(b).release(a)
-      expect(cluster.network.port(b).deliverOne()).toBe(true)
+      isDelivered = cluster.network.port(b).deliverOne()
       return applied
     })
     former.metadata.isLagging = false
     await rest()
 
+    expect(isDelivered, 'the session arrived between the command and its event').toBe(true)
     expect(states()).toEqual(['dormant replica', 'dormant leader', 'dormant replica'])
     expect(directoryOf('a').replicaSize(uid)).toBe(2)
     expect(former.messageLog.liveMessages).toBe(2)
