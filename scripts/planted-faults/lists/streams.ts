@@ -144,7 +144,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: VERDICT,
     original: 'isUnverified && isExtension(other, own, other.commonIndex)',
     faulty: 'false',
-    test: SIMULATION,
+    test: 'packages/recovery/src/replicas/stream-verdict.test.ts',
   },
   {
     name: 'stream/unverified-log-leads-without-answers',
@@ -219,7 +219,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${BROKER}/replica/local-replica.ts`,
     original: 'if (log.isStateIncomplete) await log.markUnverified()',
     faulty: '',
-    test: RECOVERY_TEST,
+    test: `${BROKER}/replica/local-replica.test.ts`,
   },
   {
     name: 'stream/repair-takes-the-first-partial-copy',

@@ -4,6 +4,9 @@ import { peerOf, ScriptedNode } from '../../test-support/scripted-node.ts'
 import { YIELD } from '../protocol/partition-messages.ts'
 import { PeerWatch } from './peer-watch.ts'
 
+/** Two logs with different ids have diverged. */
+const logOf = (id) => ({ starts: [{ term: 1, index: 1, id }], commitIndex: 1, term: 1, isWhole: true })
+
 /** The watch of `a`, which has a heartbeat from `b` and none from `c`. */
 function watching(overrides = {}) {
   const node = new ScriptedNode()
@@ -106,7 +109,6 @@ test.each([
   [true, 'diverged'],
   [false, undefined],
 ])('a divergence outlasts a missing history, and a blank log only on a standby member: %s', (isStandby, ifBlank) => {
-  const logOf = (id) => ({ starts: [{ term: 1, index: 1, id }], commitIndex: 1, term: 1, isWhole: true })
   const history = vi.fn(() => logOf(1))
   const { watch, heartbeat, node } = watching({ history })
   heartbeat('b', { history: logOf(2) })
@@ -123,6 +125,18 @@ test.each([
 
   heartbeat('b', { history: logOf(1) })
   expect(watch.isReachable('b')).toBe(true)
+})
+
+test('the Raft messages of a diverged peer are dropped until its log matches again (DIVERGENCE-3)', () => {
+  const { listener, heartbeat, onRaftMessage } = watching({ history: () => logOf(1) })
+  const raft = { kind: 'raft', lineage: 5, message: { from: 'b' } }
+  heartbeat('b', { history: logOf(2) })
+  listener.onMessage('b', raft)
+  expect(onRaftMessage).not.toHaveBeenCalled()
+
+  heartbeat('b', { history: logOf(1) })
+  listener.onMessage('b', raft)
+  expect(onRaftMessage).toHaveBeenCalledOnce()
 })
 
 test('a learned contact is dialled until it expires', () => {

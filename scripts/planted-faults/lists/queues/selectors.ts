@@ -29,7 +29,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     file: 'packages/broker/src/queues/local/inheritance.ts',
     original: '(isStrict ? 0 : NORMAL_PRIORITY_MAX)',
     faulty: 'NORMAL_PRIORITY_MAX',
-    test: 'packages/amqp/src/channel/delivering/strict-priorities.test.ts',
+    test: 'packages/broker/src/queues/local/inheritance.test.ts',
   },
   {
     name: 'selectors/match-is-delivered-beyond-the-watermark',

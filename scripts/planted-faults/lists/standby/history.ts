@@ -10,6 +10,7 @@ const MISSING_REPLICA = 'packages/sim/src/formation/missing-replica.test.ts'
 const LOCAL_REPLICA = 'packages/streams/src/replica/local-replica.test.ts'
 const QUEUE_VERDICT = 'packages/recovery/src/replicas/queue-verdict.test.ts'
 const START_INDEX = 'packages/server/src/lifecycle/history/start-index.test.ts'
+const PEER_WATCH = 'packages/cluster/src/peers/peer-watch.test.ts'
 const ERAS = 'packages/model/src/history/eras.test.ts'
 const NAMED = 'packages/server/src/membership/named-node.test.ts'
 const DETACHED = 'packages/server/src/lifecycle/detach/detached-copy.test.ts'
@@ -30,7 +31,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('history', 'packages/recovery/src/raft/divergence.ts', PROMOTED, {
     'a-promotion-counts-as-a-restore': [', ...forks)', ')', 'DIVERGENCE-2'],
   }),
-  ...faultsIn('history', 'packages/cluster/src/peers/peer-watch.ts', RESTORED, {
+  ...faultsIn('history', 'packages/cluster/src/peers/peer-watch.ts', PEER_WATCH, {
     'diverged-entries-are-accepted': [
       "'heartbeat' && this.#diverged.has(peer)",
       "'heartbeat' && false",

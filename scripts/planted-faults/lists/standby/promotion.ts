@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const TEST = 'packages/sim/src/sites/promotion.test.ts'
+const START_CONDITIONS = 'packages/cluster/src/membership/start-conditions.test.ts'
 
 function faultsOf(file: string, patches: Parameters<typeof faultsIn>[3]): readonly PlantedFault[] {
   return faultsIn('promotion', `packages/${file}`, TEST, patches)
@@ -22,7 +23,7 @@ export const PROMOTION_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('server/src/lifecycle/identity-store.ts', {
     'restart-forgets-the-promotion': ['knownPromotions: event.knownPromotions', '', 'PROMOTE-2'],
   }),
-  ...faultsOf('cluster/src/membership/start-up.ts', {
+  ...faultsIn('promotion', 'packages/cluster/src/membership/start-up.ts', START_CONDITIONS, {
     'start-awaits-no-heartbeat': [' || awaitsHeartbeats(metadata.standbyMembers())', '', 'PROMOTE-7'],
   }),
   ...faultsOf('cluster/src/partition/partition-merge.ts', {

@@ -21,6 +21,14 @@ test.each([
   },
 )
 
+test('the next leader of a queue with strict priorities reads them after a message with a low priority', () => {
+  const queue = new NotedQueue(recordWith({ durable: true, settings: { type: 'quorum', hasStrictPriorities: true } }))
+
+  notePriority(queue, 1)
+
+  expect(mayHavePriorities(queue.record, queue.notes)).toBe(true)
+})
+
 test.each([
   [true, 5, true],
   [true, 0, false],

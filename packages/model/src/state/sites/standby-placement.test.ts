@@ -89,3 +89,8 @@ test('SITE-1, SITE-2: after any commands only primary members are replicas, and 
   )
   expect(siteChanges, 'changes of the primary site').toBeGreaterThan(100)
 })
+
+test('SITE-1: a declaration drops a standby member from the mirrors that it names', () => {
+  const replica = twoSites('default')
+  expect(replica.declareQueue('without-policy', { mirrors: [vole, mole] }).mirrors).toEqual([mole])
+})
