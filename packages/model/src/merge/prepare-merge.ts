@@ -78,7 +78,7 @@ export function prepareMerge(
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
     const hashes = (command.kind === 'addUser' && formerPasswords.get(command.name)) || []
     const hasSameTags = hashes.length === lost.seen.length
-    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
+    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags, isOutdated }
     const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
     const widensAccess =
       liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)

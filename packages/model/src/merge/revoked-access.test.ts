@@ -118,6 +118,43 @@ describe('conflicting changes of a user (MERGE-2)', () => {
     settle(partition.won)
     expect([partition.merge(), partition.won.metadata.user('al').passwordHash]).toEqual([false, 'won'])
   })
+
+  test("do not let a late node's password replace a newer one whose change is forgotten (MERGE-1)", () => {
+    const partition = partitionWith([setTags()], [setPassword('won')])
+    settle(partition.won)
+    partition.merge()
+    partition.won.do(setTags('monitoring'))
+    partition.lost.do(setTags('management'))
+    partition.merge()
+    expect(partition.won.metadata.user('al').passwordHash).toBe('won')
+  })
+})
+
+describe('a user that reaches the winning side through a third side, which never had it (MERGE-2)', () => {
+  /** The third side splits off before the user is added, wins against the losing side, and then loses too. */
+  function mergeThroughThirdSide(onLost, onWon) {
+    const { won, lost: third } = Partition.after()
+    third.name = 'third'
+    won.do(addUser('one'))
+    const { lost } = new Partition(won)
+    for (const command of onLost) lost.do(command)
+    for (const command of onWon) won.do(command)
+    const merge = ({ metadata }, winner) => {
+      const { proposed } = winner.metadata.prepareMerge(metadata.recentDefinitions(), metadata.mergeOrigin())
+      for (const command of proposed) winner.apply(command)
+    }
+    merge(lost, third)
+    merge(third, won)
+    return won.metadata.user('al')
+  }
+
+  test.each([
+    ['gets its new password if the winning side has set its tags', [setPassword('two')], [setTags('a')], 'two'],
+    ["keeps the winning side's new password", [setTags('a')], [setPassword('two')], 'two'],
+    ['keeps a new password that precedes a change of tags', [setTags('a')], [setPassword('two'), setTags('b')], 'two'],
+  ])('%s', (_, onLost, onWon, passwordHash) => {
+    expect(mergeThroughThirdSide(onLost, onWon).passwordHash).toBe(passwordHash)
+  })
 })
 
 test.each([

@@ -18,13 +18,15 @@ export interface LostUser {
   readonly isReplaced: boolean
   /** Each of the losing side's changes replaced the password, so that side has removed no tag. */
   readonly hasSameTags: boolean
+  /** The winning side has forgotten changes that the losing side may lack (MERGE-1). */
+  readonly isOutdated: boolean
 }
 
 /** Returns a definition that takes effect despite a conflict, or undefined if `merged` revokes nothing. */
 export function asRevocation(
   state: MetadataState,
   merged: MergeDefinition,
-  { formerPasswords, isReplaced, hasSameTags }: LostUser,
+  { formerPasswords, isReplaced, hasSameTags, isOutdated }: LostUser,
 ): MergeDefinition | undefined {
   const { users, recent } = state
   const { command } = merged
@@ -42,7 +44,11 @@ export function asRevocation(
   const isAnotherUser = own?.deletion !== undefined && unseen.includes(own.deletion.id)
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
-  const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
+  // A side that got the user from a third side's merge lacks the hashes that the third side replaced. Its password is
+  // still the newer one if it knows every change of the winning side except a last one, which only set the tags.
+  const lacksOnlyTags = !isOutdated && own?.command.kind === 'setUserTags' && own.seen.length > 1 && unseen.length === 1
+  const isSuperseded = lacksOnlyTags || formerPasswords.includes(user.passwordHash)
+  const isFormer = isSuperseded && !own?.formerPasswords?.includes(command.passwordHash)
   const { passwordHash } = isFormer ? command : user
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
   if (passwordHash === user.passwordHash && tags.length === user.tags.length) return undefined
