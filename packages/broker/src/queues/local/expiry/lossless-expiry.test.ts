@@ -237,7 +237,8 @@ test.each([
   await pass(1100)
 
   const { directory, metadata, broker } = cluster.node('b')
-  const committer = new Committer({ directory, metadata, timers: cluster.time }, { of() {} }, broker.commits.ask, 'b')
+  const dependencies = { directory, metadata, timers: cluster.time, clock: cluster.time }
+  const committer = new Committer(dependencies, { of() {} }, broker.commits.ask, 'b')
   committer.commit({ publishes, removals: new Map(), client: {} }, (end) => outcomes.push(end))
   await pass(200)
   cluster.node('b').metadata.isLagging = false
