@@ -10,6 +10,8 @@
  * or if the leader has answered an earlier send of it. The mirror then ends the replication session before that
  * message, as a broken lane would, and so acknowledges no later index. It asks for a new session, which sends it the
  * missing messages. The lane and the other queues on it are not affected.
+ * REFERENCE-4 A deletion empties the buffer, and the metadata can overtake the lane. So a node asks for a deletion only
+ * after the references to its earlier publishes have arrived, or its consumers would miss those messages.
  *
  *   publisher's node                 leader
  *   produce (sequence, content)  ->

@@ -127,6 +127,9 @@ export class ResendBuffer implements GateWaiter {
   get vhostBytes(): number {
     return this.#vhostPart.bytes
   }
+  get hasUnanswered(): boolean {
+    return !this.#unconfirmed.isEmpty
+  }
   get isUnsent(): boolean {
     return this.#cursor < this.#unconfirmed.next
   }
