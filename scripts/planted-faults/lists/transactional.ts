@@ -148,7 +148,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('commits', `${COMMITS}/committer.ts`, COMMIT_TEST, {
-    'delivers-before-the-sync': ['queue.withholdFrom(queue.nextIndex)', '', 'COMMIT-3', 'DELIVERY-8'],
+    'delivers-before-the-sync': ['withheld.map((queue)', '[].map((queue)', 'COMMIT-3', 'DELIVERY-8'],
     'splits-the-block': ['messageLog.beginGroup()', '', 'COMMIT-3'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, COMMIT_SIMULATION, {
