@@ -73,6 +73,7 @@ function open(changes: RecordChanges = {}) {
       mirrorWritable: (node: NodeId) => calls.push(`wake publishers of ${node}`),
     } as unknown as LocalPublisher,
     extensionHook: { mirrored() {} },
+    ownPublishes: { releaseDeleted() {} },
     localQueue: () => state.queues[0],
     localQueues: () => state.queues,
     dormantQueue: () => undefined,

@@ -234,7 +234,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       const recovered = this.#options.claimRecovered(record.uid)
       if (recovered !== undefined) replica.recover(recovered)
     }
-    this.#leaving.delete(record.uid)
+    this.#stopLeaving(record.uid)
     replica.follow(record)
     return replica
   }
@@ -249,7 +249,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** Removes a replica whose messages the caller has taken over. */
   forget(uid: QueueUid): void {
     this.replicas.remove(uid)
-    this.#leaving.delete(uid)
+    this.#stopLeaving(uid)
+  }
+
+  #stopLeaving(uid: QueueUid): void {
+    if (this.#leaving.delete(uid)) this.#options.ownPublishes.releaseDeleted(uid) // REFERENCE-4
   }
 
   /**
@@ -271,6 +275,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const client = leader === undefined ? undefined : this.#options.openLane(leader)?.client
     if (client === undefined || client.consumerCount === 0) this.drop(uid)
     else this.#dropLater(uid)
+  }
+
+  /** Whether the replica stays only for the deliveries in transit, and will be dropped. */
+  isLeaving(uid: QueueUid): boolean {
+    return this.#leaving.has(uid)
   }
 
   #dropLater(uid: QueueUid): void {

@@ -90,6 +90,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       hold: (record: QueueRecord) => record,
       leave: call('leave'),
       deleted: call('drop replica'),
+      isLeaving: () => false,
       forgetProducers: call('forget producers'),
       partedReplicas: { consider: ({ uid, parted }: QueueRecord) => parted.includes(A) && calls.push(`parted ${uid}`) },
     },
@@ -145,7 +146,7 @@ const OPENED = ['open 1 in 1', 'resend 1', 'changed']
 const UPDATED = ['remote 1 false', 'strays 1', 'changed', 'resend 1']
 
 function removed(uid: number, isLost: boolean): string[] {
-  return [`drop replica ${uid}`, `end remote ${uid}`, `end resend ${uid} ${isLost}`, `release ${uid}`, 'changed']
+  return [`drop replica ${uid}`, `end remote ${uid}`, `end resend ${uid} ${isLost} false`, `release ${uid}`, 'changed']
 }
 
 test('a stream is never idle, and a plain queue is until it is used', () => {

@@ -395,7 +395,7 @@ export class QueueRoles {
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
     mirrors.deleted(uid)
     remote.forget(uid)
-    resendBuffers.forget(uid, isLost)
+    resendBuffers.forget(uid, isLost, mirrors.isLeaving(uid)) // REFERENCE-4
     unclaimed.release(uid)
     changed()
   }

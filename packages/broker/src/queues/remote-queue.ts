@@ -172,11 +172,12 @@ export class RemoteQueue implements QueueOperations {
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     const flags = (options.ifUnused ? DELETE_IF_UNUSED : 0) | (options.ifEmpty ? DELETE_IF_EMPTY : 0)
-    const request = answered((reader) => reader.u64(), done)
-    const askToDelete = (): void => this.#ask(KIND_DELETE, request, DELETE_TIMEOUT_MS, flags)
-    // REFERENCE-4. The answer to any request follows the references and deliveries of the earlier publishes.
-    if (this.resendBuffer?.hasUnanswered === true) this.statistics(askToDelete)
-    else askToDelete()
+    this.#ask(
+      KIND_DELETE,
+      answered((reader) => reader.u64(), done),
+      DELETE_TIMEOUT_MS,
+      flags,
+    )
   }
 
   statistics(done: (result: Result<QueueStatistics, QueueError>) => void): void {

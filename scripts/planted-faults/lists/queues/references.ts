@@ -15,12 +15,15 @@ export const REFERENCE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('references', `${QUEUES}/resend/resend-buffers.ts`, SIMULATED, {
     'stores-another-publish': [
-      'this.#resendBuffers.get(uid)?.unanswered(sequence)',
+      '(this.#resendBuffers.get(uid) ?? this.#deleted.get(uid))?.unanswered(sequence)',
       'this.find(uid)?.unanswered(sequence + 1) ?? this.find(uid)?.unanswered(sequence)',
       'REFERENCE-1',
     ],
   }),
   ...faultsIn('references', `${QUEUES}/mirror-registry.ts`, SCRIPTED, {
     'starts-no-new-session': ['mirrors?.restartSession(from)', 'void 0', 'REFERENCE-3'],
+  }),
+  ...faultsIn('references', `${QUEUES}/queue-roles.ts`, SCRIPTED, {
+    'releases-content-at-deletion': ['mirrors.isLeaving(uid)', 'false', 'REFERENCE-4'],
   }),
 ]

@@ -166,18 +166,58 @@ describe('a mirror that lacks the publish (REFERENCE-3)', () => {
     expect(sink.cancellation).toBeUndefined()
     expect(sink.seen.map((text) => text.replace('*', ''))).toEqual(['one', 'two', 'three'])
   })
+})
 
-  test('because it has learnt of the deletion of the queue resets no lane', async () => {
-    const { cluster, publish, references, tracker, uid, fromLeader } = await open()
-    consume(cluster.handle('b', uid), new TestSink()) // The replica of a deleted queue stays for the deliveries.
+describe('a deletion that overtakes the references (REFERENCE-4)', () => {
+  /** The leader has delivered two messages to a consumer on `b`, and its lane to `b` still holds them. */
+  async function withDeliveriesInTransit() {
+    const opened = await open()
+    const { cluster, publish, uid, fromLeader } = opened
+    const sink = new TestSink()
+    consume(cluster.handle('b', uid), sink, { noAck: true })
+    await publish(['one'])
+
+    const { resendBuffer } = cluster.handle('b', uid)
+    fromLeader.hold('b')
+    await publish(['two', 'three'], { bytes: BYTES })
+    return { ...opened, sink, bufferedBytes: () => resendBuffer.vhostBytes }
+  }
+
+  test.each(['a', 'b', 'c'])('through node %s lets the consumer receive every delivered message', async (node) => {
+    const { cluster, references, tracker, uid, fromLeader, sink, bufferedBytes } = await withDeliveriesInTransit()
+    cluster.handle(node, uid).delete({ ifUnused: false, ifEmpty: false }, () => {})
     await cluster.quiet()
+    expect(tracker.state, 'the deletion confirms the publishes').toBe('aaa')
+    const keptBytes = bufferedBytes()
+
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(sink.seen).toEqual(['one', 'two', 'three'])
+    expect(sink.cancellation).toBe('queueDeleted')
+    expect(references.counts.missed).toBe(0)
+    expect(keptBytes, 'the content counts while it is kept').toBeGreaterThan(2 * BYTES)
+    expect(bufferedBytes(), "the leader's answers release the content").toBe(0)
+  })
+
+  test('releases the content with the replica if the leader does not answer', async () => {
+    const { cluster, uid, bufferedBytes } = await withDeliveriesInTransit()
+    await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+    await cluster.pass(7_000)
+
+    expect(cluster.node('b').directory.replica(uid)).toBeUndefined()
+    expect(bufferedBytes()).toBe(0)
+  })
+
+  test('releases the content at once if the node has no consumer, and resets no lane', async () => {
+    const { cluster, publish, tracker, uid, fromLeader } = await open()
+    const { resendBuffer } = cluster.handle('b', uid)
     fromLeader.hold('b')
     await publish(['one'])
     await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+    expect(resendBuffer.vhostBytes).toBe(0)
+
     fromLeader.release('b')
     await cluster.quiet()
-
-    expect(references.counts).toEqual({ resolved: 0, missed: 1 })
     expect(tracker.state).toBe('a')
     expect(cluster.node('b').logLines.filter((line) => line.includes('reset'))).toEqual([])
   })

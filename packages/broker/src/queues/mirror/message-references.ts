@@ -10,8 +10,9 @@
  * or if the leader has answered an earlier send of it. The mirror then ends the replication session before that
  * message, as a broken lane would, and so acknowledges no later index. It asks for a new session, which sends it the
  * missing messages. The lane and the other queues on it are not affected.
- * REFERENCE-4 A deletion empties the buffer, and the metadata can overtake the lane. So a node asks for a deletion only
- * after the references to its earlier publishes have arrived, or its consumers would miss those messages.
+ * REFERENCE-4 A deletion answers the buffered publishes at once, and can overtake their references and deliveries. So
+ * if the replica stays for this node's consumers, the sent publishes stay resolvable, and count in the buffers' budget.
+ * Each is released when the leader answers it, or at the latest when the replica is dropped.
  *
  *   publisher's node                 leader
  *   produce (sequence, content)  ->
@@ -26,8 +27,10 @@ export const REFERENCED_BYTES_MAX = 4_194_304
 
 /** This node's publishes to the mirrored queues of other nodes. */
 export interface OwnPublishes {
-  /** Undefined once the publish has been answered or given up. The result is valid only during the current step. */
+  /** Undefined once the leader has answered the publish, or it was given up. Valid only during the current step. */
   unanswered(uid: QueueUid, sequence: number): MessageRef | undefined
+  /** Releases the publishes that were kept for the replica of a deleted queue, if any (REFERENCE-4). */
+  releaseDeleted(uid: QueueUid): void
 }
 
 export class MessageReferences {

@@ -127,9 +127,6 @@ export class ResendBuffer implements GateWaiter {
   get vhostBytes(): number {
     return this.#vhostPart.bytes
   }
-  get hasUnanswered(): boolean {
-    return !this.#unconfirmed.isEmpty
-  }
   get isUnsent(): boolean {
     return this.#cursor < this.#unconfirmed.next
   }
@@ -348,12 +345,18 @@ export class ResendBuffer implements GateWaiter {
 
   /**
    * The queue was deleted, so pending publishes are confirmed, as in RabbitMQ. They fail if the queue was lost with its
-   * node (`isLost`), and under EXPIRY-3.
+   * node (`isLost`), and under EXPIRY-3. With `keepsContent`, the sent ones stay until `releaseContent` (REFERENCE-4).
    */
-  deleted(isLost: boolean): void {
+  deleted(isLost: boolean, keepsContent = false): void {
     const isFailed = (isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions // RESEND-5
     const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
-    this.#close(isFailed ? cause : undefined)
+    this.#close(isFailed ? cause : undefined, keepsContent && this.#target?.kind === 'peer')
+  }
+
+  /** REFERENCE-4. Releases publishes that `deleted` has answered and kept. */
+  releaseContent(first = 0, count = Number.POSITIVE_INFINITY): void {
+    this.#settle(first, first + count, undefined)
+    if (this.#unconfirmed.isEmpty) this.#lease.release()
   }
 
   /** The application stops. */
@@ -560,15 +563,32 @@ export class ResendBuffer implements GateWaiter {
     if (this.#target !== undefined) this.#hasGivenUp = false
   }
 
-  #close(cause: Cause | undefined): void {
+  /** As `#settleAll`, but the sent publishes lose only their trackers, so `unanswered` still finds them. */
+  #settleKeepingSent(cause: Cause | undefined): void {
+    const unconfirmed = this.#unconfirmed
+    const failure = cause && this.#failure(cause)
+    const firstUnsent = this.#cursor
+    this.#cursor = unconfirmed.next
+
+    for (let sequence = unconfirmed.oldest; sequence < firstUnsent; sequence += 1) {
+      if (this.unanswered(sequence) === undefined) continue
+      const tracker = unconfirmed.takeTracker(sequence)
+      if (failure !== undefined) failPart(this.#resendBuffers.refusals, tracker, unconfirmed.takenSeqNo, failure)
+      else tracker?.partDone(unconfirmed.takenSeqNo)
+    }
+    this.#settle(firstUnsent, unconfirmed.next, failure)
+  }
+
+  #close(cause: Cause | undefined, keepsSent = false): void {
     if (this.#target?.kind === 'local') this.#target.intake.close()
     this.#target = undefined
     this.#isSuspended = false // A later publish must not find a new target.
     this.#stopWaiting()
     this.#hasGivenUp = true
-    this.#settleAll(cause)
+    if (keepsSent) this.#settleKeepingSent(cause)
+    else this.#settleAll(cause)
     if (cause !== undefined) this.#returnWait?.end('stopped')
-    this.#lease.release()
+    if (this.#unconfirmed.isEmpty) this.#lease.release()
     this.#vhostPart.waiting.delete(this)
     this.gate.open() // Even if the other buffers are full, because nothing would open this gate later.
   }

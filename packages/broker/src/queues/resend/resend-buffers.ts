@@ -60,6 +60,8 @@ export class ResendBuffers {
   readonly windows = new WakeWindows()
   readonly #options: ResendBuffersOptions
   readonly #resendBuffers = new Map<QueueUid, ResendBuffer>()
+  /** REFERENCE-4. The buffers of deleted queues whose replicas have not been dropped yet. */
+  readonly #deleted = new Map<QueueUid, ResendBuffer>()
   /** The buffers that are not suspended. */
   readonly #active = new Set<ResendBuffer>()
   /** The number of buffers that `#suspendIdle` has last left active. */
@@ -130,7 +132,7 @@ export class ResendBuffers {
 
   /** Hot. As in `OwnPublishes`. */
   unanswered(uid: QueueUid, sequence: number): MessageRef | undefined {
-    return this.#resendBuffers.get(uid)?.unanswered(sequence)
+    return (this.#resendBuffers.get(uid) ?? this.#deleted.get(uid))?.unanswered(sequence)
   }
 
   /** Finds or creates the buffer of a mirrored queue. It lasts as long as the queue, so that its sequences continue. */
@@ -148,14 +150,23 @@ export class ResendBuffers {
     this.#resendBuffers.get(record.uid)?.update(record)
   }
 
-  /** The queue was deleted, or was lost with its node. */
-  forget(uid: QueueUid, isLost: boolean): void {
+  /** The queue was deleted, or was lost with its node. With `keepsContent`, `releaseDeleted` must follow. */
+  forget(uid: QueueUid, isLost: boolean, keepsContent = false): void {
     const resendBuffer = this.#resendBuffers.get(uid)
     if (resendBuffer === undefined) return
     this.#resendBuffers.delete(uid)
     this.#active.delete(resendBuffer)
     this.#unsent.delete(resendBuffer)
-    resendBuffer.deleted(isLost)
+    this.releaseDeleted(uid)
+    if (keepsContent) this.#deleted.set(uid, resendBuffer)
+    resendBuffer.deleted(isLost, keepsContent)
+  }
+
+  /** As in `OwnPublishes`. */
+  releaseDeleted(uid: QueueUid): void {
+    const resendBuffer = this.#deleted.get(uid)
+    this.#deleted.delete(uid)
+    resendBuffer?.releaseContent()
   }
 
   /** Runs `action` once all earlier publishes to the queue have been sent to its leader. */
@@ -215,7 +226,14 @@ export class ResendBuffers {
   produced(buffer: Buffer, start: number, end: number): void {
     const resendBuffer = this.#resendBuffers.get(readU64(buffer, start) as QueueUid)
     const epoch = readU32(buffer, start + 8)
-    if (resendBuffer === undefined) return
+    if (resendBuffer === undefined) {
+      // REFERENCE-4. The content of a deleted queue must not fill the buffers for longer than necessary.
+      const deleted = this.#deleted.get(readU64(buffer, start) as QueueUid)
+      if (deleted !== undefined)
+        readProduced(buffer, start + 12, (first, count) => deleted.releaseContent(first, count))
+      return
+    }
+
     if (reportsDormancy(buffer, start + 12)) resendBuffer.fellAsleep()
     const failure = readProducedFailure(buffer, start + 12, end)
     readProduced(buffer, start + 12, (first, count) => resendBuffer.settle(epoch, first, count, failure))
@@ -255,6 +273,7 @@ export class ResendBuffers {
   /** The application stops. */
   close(): void {
     for (const resendBuffer of this.#resendBuffers.values()) resendBuffer.close()
+    for (const uid of this.#deleted.keys()) this.releaseDeleted(uid)
     this.#resendBuffers.clear()
     this.#active.clear()
     this.#unsent.clear()
