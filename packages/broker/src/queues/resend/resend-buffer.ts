@@ -571,7 +571,10 @@ export class ResendBuffer implements GateWaiter {
     this.#cursor = unconfirmed.next
 
     for (let sequence = unconfirmed.oldest; sequence < firstUnsent; sequence += 1) {
-      if (this.unanswered(sequence) === undefined) continue
+      if (this.unanswered(sequence) === undefined) {
+        this.#settle(sequence, sequence + 1, failure) // A publish that is paged out resolves no reference.
+        continue
+      }
       const tracker = unconfirmed.takeTracker(sequence)
       if (failure !== undefined) failPart(this.#resendBuffers.refusals, tracker, unconfirmed.takenSeqNo, failure)
       else tracker?.partDone(unconfirmed.takenSeqNo)
