@@ -156,7 +156,6 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       'all.acks.push(...acks)',
       'if (all.acks.length === 0) all.acks.push(...acks)',
     ],
-    'groups-two-removals-of-one-message': ['[...removals].some(isRemoved)', 'false', 'GROUPED-5'],
     'groups-answer-their-members-early': [
       'else for (const { done } of members) done(outcome) // GROUPED-8\n    })',
       "else if (!isGroup) first.done(outcome)\n    })\n    if (isGroup) for (const { done } of members) this.#dependencies.timers.soon(() => done({ kind: 'committed' }))",
@@ -173,6 +172,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-grouper.ts`, CONCURRENT_TEST, {
+    'groups-two-removals-of-one-message': ['[...removals].some(isRemoved)', 'false', 'GROUPED-5'],
     'groups-share-a-rollback': ["isGroup && outcome.kind === 'rolledBack'", 'false', 'GROUPED-3'],
     'groups-are-repeated-in-doubt': [
       "const mayRepeat = isGroup && outcome.kind === 'rolledBack' // GROUPED-3, GROUPED-4\n      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN)",

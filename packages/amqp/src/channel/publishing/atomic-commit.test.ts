@@ -128,11 +128,12 @@ describe.each([
     const client = await begin(undefined, ['first', 'second'])
     const queue = cluster.node(places.first[0]).directory.localHandle(uidOf('first'))
     client.send(1, COMMIT)
-    while (queue.readyCount === 0) {
+    for (let steps = 0; steps < 1_000 && queue.readyCount === 0; steps += 1) {
       for (const { disk } of cluster.nodes) disk.step()
       for (const { disk } of cluster.nodes) disk.hold()
       await cluster.step()
     }
+    expect(queue.readyCount, 'the message waits for the sync').toBe(1)
 
     for (let pumps = 0; pumps < 3; pumps += 1) {
       queue.deliverNow()
