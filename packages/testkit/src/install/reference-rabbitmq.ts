@@ -28,6 +28,7 @@ export function selectReferenceRabbitmq(): boolean {
     if (spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] }).status !== 0) return false
   }
   process.env['COMPARED_RABBITMQ'] = sbin
-  process.env['PATH'] = [join(prefix, 'bin'), process.env['PATH']].join(delimiter)
+  // The package links `erl` into its `bin`, but not `erl_call`.
+  process.env['PATH'] = [join(prefix, 'bin'), join(prefix, 'lib/erlang/bin'), process.env['PATH']].join(delimiter)
   return true
 }
