@@ -38,8 +38,11 @@ import {
   deliverHeaderBytes,
 } from '../../wire/peer-codec.ts'
 
-/** The most messages in transit to a consumer without a prefetch limit. */
-export const WINDOW_MESSAGES = 2_000
+/**
+ * The most messages in transit to a consumer without a prefetch limit. Messages of 1 KiB then fill the byte window. With
+ * fewer, a publisher without confirms gets more of each round trip, and the consumer falls further behind.
+ */
+export const WINDOW_MESSAGES = 4_000
 /** The most bytes in transit to any consumer. One message may exceed it. */
 export const WINDOW_BYTES = 4_194_304
 /** The byte window of a sink that sets its size, until it has done so. */
