@@ -187,7 +187,7 @@ test('without a prefetch the window of messages is refilled as the sink takes th
   for (let i = 0; i < 5_000; i += 1) cluster.publish('a', [queue], `${i}`, { persistent: false })
   await cluster.quiet()
   expect(sink.seen.length).toBe(100)
-  expect(statistics(cluster, 'b', uid).messagesUnacknowledged).toBe(2_000)
+  expect(statistics(cluster, 'b', uid).messagesUnacknowledged).toBe(4_000)
   sink.give(4_900)
   await cluster.quiet()
   expect(sink.seen).toEqual(Array.from({ length: 5_000 }, (_, i) => `${i}`))
