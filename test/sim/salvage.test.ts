@@ -8,7 +8,7 @@ function seedsWith(count: number, matches: (plan: SalvageRun['plan']) => boolean
 
 test('limits, retention and compaction lose no message of either side', async () => {
   await holdSeeds(
-    seedsWith(8, ({ hasWork }) => !hasWork),
+    seedsWith(14, ({ hasWork }) => !hasWork),
     (seed) => new SalvageRun(seed).run(),
   )
 })
