@@ -23,6 +23,9 @@ export const REFERENCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('references', `${QUEUES}/mirror-registry.ts`, SCRIPTED, {
     'starts-no-new-session': ['mirrors?.restartSession(from)', 'void 0', 'REFERENCE-3'],
   }),
+  ...faultsIn('references', `${QUEUES}/resend/resend-buffers.ts`, SCRIPTED, {
+    'releases-content-for-a-former-leader': ['deleted?.epoch !== epoch', 'deleted === undefined', 'RESEND-3'],
+  }),
   ...faultsIn('references', `${QUEUES}/queue-roles.ts`, SCRIPTED, {
     'releases-content-at-deletion': ['mirrors.isLeaving(uid)', 'false', 'REFERENCE-4'],
   }),

@@ -1,16 +1,17 @@
 /** Node `b` publishes to queues that `a` leads, and that `b` and `c` mirror. */
+import { plainToTable } from '@warren/codec'
 import { describe, expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 import { REFERENCED_BYTES_MAX } from './message-references.ts'
 
 const BYTES = 100_000
 
-async function open(names = ['q']) {
+async function open(names = ['q'], table = {}) {
   const cluster = await QueueCluster.open('a', 'b', 'c')
   const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
   for (const name of names) {
-    const placement = { leader: 'a', mirrors: ['b', 'c'] }
-    await cluster.commit({ kind: 'declareQueue', vhost: VHOST, name, ...flags, arguments: [], ...placement })
+    const facts = { ...flags, arguments: plainToTable(table), leader: 'a', mirrors: ['b', 'c'] }
+    await cluster.commit({ kind: 'declareQueue', vhost: VHOST, name, ...facts })
   }
   const uids = names.map((name) => cluster.shared.committed.queue(VHOST, name).uid)
   const tracker = new TestTracker()
@@ -170,8 +171,8 @@ describe('a mirror that lacks the publish (REFERENCE-3)', () => {
 
 describe('a deletion that overtakes the references (REFERENCE-4)', () => {
   /** The leader has delivered two messages to a consumer on `b`, and its lane to `b` still holds them. */
-  async function withDeliveriesInTransit() {
-    const opened = await open()
+  async function withDeliveriesInTransit(table = {}) {
+    const opened = await open(['q'], table)
     const { cluster, publish, uid, fromLeader } = opened
     const sink = new TestSink()
     consume(cluster.handle('b', uid), sink, { noAck: true })
@@ -206,6 +207,58 @@ describe('a deletion that overtakes the references (REFERENCE-4)', () => {
 
     expect(cluster.node('b').directory.replica(uid)).toBeUndefined()
     expect(bufferedBytes()).toBe(0)
+  })
+
+  test('keeps the content if a former leader answers late (RESEND-3)', async () => {
+    const { cluster, publish, uid, fromLeader } = await open(['q'], { 'x-queue-type': 'quorum' })
+    const { resendBuffer } = cluster.handle('b', uid)
+    cluster.network.port('c').hold('a')
+    await publish(['one'], { bytes: BYTES })
+    fromLeader.hold('b')
+    cluster.network.port('c').release('a')
+    await cluster.quiet()
+    expect(fromLeader.bytesTo('b'), "the leader's lane holds its answer").toBeGreaterThan(0)
+
+    cluster.network.port('b').hold('c')
+    await cluster.commit({ kind: 'transferLeader', uid, to: 'c' })
+    consume(cluster.handle('b', uid), new TestSink(), { noAck: true })
+    await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(resendBuffer.vhostBytes).toBeGreaterThan(BYTES)
+
+    cluster.network.port('b').release('c')
+    await cluster.quiet()
+    expect(resendBuffer.vhostBytes).toBe(0)
+  })
+
+  test('fails the publishes of a queue with a lossless expiry, but keeps their content (EXPIRY-3)', async () => {
+    const table = { 'x-expires': 60_000, 'x-expires-strategy': 'when-empty' }
+    const { cluster, references, tracker, fromLeader, sink, bufferedBytes } = await withDeliveriesInTransit(table)
+    await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+    expect(tracker.state).toBe('ann')
+
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(tracker.state).toBe('ann')
+    expect(sink.seen).toEqual(['one', 'two', 'three'])
+    expect(references.counts.missed).toBe(0)
+    expect(bufferedBytes()).toBe(0)
+  })
+
+  test('resets no lane if the replica misses a reference', async () => {
+    const { cluster, references, tracker, fromLeader, bufferedBytes } = await withDeliveriesInTransit()
+    await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+    missNext(references)
+
+    fromLeader.release('b')
+    await cluster.quiet()
+    expect(references.counts.missed).toBe(1)
+    expect(tracker.state).toBe('aaa')
+    expect(bufferedBytes()).toBe(0)
+    const logLines = ['a', 'b'].flatMap((node) => cluster.node(node).logLines)
+    expect(logLines.filter((line) => line.includes('reset'))).toEqual([])
   })
 
   test('releases the content at once if the node has no consumer, and resets no lane', async () => {

@@ -123,6 +123,9 @@ export class ResendBuffer implements GateWaiter {
   get leader(): NodeId {
     return this.#record.leader
   }
+  get epoch(): number {
+    return this.#record.epoch
+  }
   /** The size of all buffers of the queue's vhost. */
   get vhostBytes(): number {
     return this.#vhostPart.bytes
@@ -571,10 +574,7 @@ export class ResendBuffer implements GateWaiter {
     this.#cursor = unconfirmed.next
 
     for (let sequence = unconfirmed.oldest; sequence < firstUnsent; sequence += 1) {
-      if (this.unanswered(sequence) === undefined) {
-        this.#settle(sequence, sequence + 1, failure) // A publish that is paged out resolves no reference.
-        continue
-      }
+      if (this.unanswered(sequence) === undefined) continue // Already answered: no sent publish is paged out.
       const tracker = unconfirmed.takeTracker(sequence)
       if (failure !== undefined) failPart(this.#resendBuffers.refusals, tracker, unconfirmed.takenSeqNo, failure)
       else tracker?.partDone(unconfirmed.takenSeqNo)

@@ -229,8 +229,8 @@ export class ResendBuffers {
     if (resendBuffer === undefined) {
       // REFERENCE-4. The content of a deleted queue must not fill the buffers for longer than necessary.
       const deleted = this.#deleted.get(readU64(buffer, start) as QueueUid)
-      if (deleted !== undefined)
-        readProduced(buffer, start + 12, (first, count) => deleted.releaseContent(first, count))
+      if (deleted?.epoch !== epoch) return // RESEND-3
+      readProduced(buffer, start + 12, (first, count) => deleted.releaseContent(first, count))
       return
     }
 
