@@ -15,7 +15,8 @@ const WAIT = { timeout: 10_000, interval: 5 }
 
 function open(...keys: string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'warren-log-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
+  // The log thread may create the file while the directory is being removed.
+  onTestFinished(() => rmSync(directory, { recursive: true, maxRetries: 5 }))
   const all = [`dir = ${directory}`, 'file = a', 'file.formatter.plaintext.format = $msg', ...keys]
   const { logOutputs: outputs } = config(all.map((key) => `log.${key}`).join('\n'))
   const [lines, control] = [[] as string[], new LogControl()]
