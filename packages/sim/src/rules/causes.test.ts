@@ -47,6 +47,15 @@ test("a workload's choice holds only in its vhost", async () => {
   await expect(refuse('accessRefused')).rejects.toThrow('SIM-CAUSE-1')
 })
 
+test.each([
+  [29, 'SIM-CAUSE-1'],
+  [30, 'accepted'],
+])('the default consumer timeout after %i minutes: %s', async (minutes, verdict) => {
+  const { world, refuse } = await healthyNode()
+  world.skip(minutes * 60_000)
+  expect(await refuse('consumerTimeout').then(() => 'accepted', String)).toContain(verdict)
+})
+
 test('a crash explains a failure only until the node has recovered', async () => {
   const { cluster, node, refuse } = await healthyNode()
   node.crash()

@@ -8,6 +8,7 @@
  */
 import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
 import { hasCapability, type QueueRecord, type QueueSettings } from '@warren/model'
+import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import { vhostOf } from '../../checkers/workload-choices.ts'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
@@ -119,6 +120,9 @@ export class CauseCheck {
     if (this.#cluster.choices.isChosen(event)) return true
     if (cause === 'maintenance') return this.#isInMaintenance(host)
     if (cause === 'closedByOperator' && host.broker.stopCause === cause) return true // The node was removed.
+    // Only a run that skips time lasts long enough for the node's default timeout.
+    const defaultTimeoutMs = DEFAULT_BROKER_CONFIG.consumerTimeoutMs ?? Number.POSITIVE_INFINITY
+    if (cause === 'consumerTimeout' && this.#world.nowMs >= defaultTimeoutMs) return true
     // A leader records the messages of a deleted queue before this check receives the event.
     if (cause === 'queueDeleted' && queue !== undefined && isDeleted(host, queue)) return true
     // A consumer group cannot tell the gap that a corrupt chunk leaves from one that retention leaves.
