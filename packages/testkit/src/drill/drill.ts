@@ -14,6 +14,8 @@ const RUNBOOK = join(import.meta.dirname, '../../../docs/alerts.md')
 /** Each client publishes to each queue this often. */
 const PACE_MS = 25
 const ALERT_MS = 180_000
+/** A leader may exclude the node with the full disk as slow, for a probation of 30 s, or 60 s after a relapse (LATE-4). */
+const READMISSION_MS = 90_000
 /** The alert needs about 30 s at this rate, and the disk alarm about 80 s. */
 const FILL_BYTES_PER_SECOND = 4 * 1024 * 1024
 /** The metric covers an unscaled minute, so one stall on a busy machine would fire this alert. */
@@ -65,10 +67,11 @@ export function runDrill(log: (line: string) => void): Promise<{ confirmed: numb
       }
       const backups = await prometheus.query('rabbitmq_cluster_last_backup_timestamp_seconds > 0')
       assert.equal(backups.length, 3, 'every node reports the backup that the lost node took')
-      await until('no finding is left', async () => {
+      const hasNoFinding = async (): Promise<boolean> => {
         assert.deepEqual((await first.control('attention', []))?.rows, [])
         return true
-      })
+      }
+      await until('no finding is left', hasNoFinding, READMISSION_MS)
     } finally {
       load.stop()
       exports.stop()
