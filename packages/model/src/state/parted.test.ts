@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest'
 import { livesAlone } from '../history/node-life.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
-import { SHOVELS } from '../schema/feature-flags.ts'
+import { SHOVELS, WARREN_0_7 } from '../schema/feature-flags.ts'
 import { withQuorum } from '../schema/quorum.ts'
 import { partedBefore, withParted } from './parted.ts'
 import { ALL, placedQueue, QUORUM } from './placement.arbitrary.ts'
+import { nextEpoch } from './placement.ts'
 
 test('a transient queue has no parted replicas, because a stopped node loses its copy', () => {
   const { replica, queue } = placedQueue({ ...ALL, mirrors: 'b', syncSet: 'ab', down: 'b' })
@@ -37,6 +38,19 @@ test('enabling another flag does not mark a mirror that is down as parted', () =
 
 test('a queue with a parted replica does not live alone', () => {
   expect(livesAlone(placedQueue({ parted: 'b' }).queue)).toBe(false)
+})
+
+test.each([
+  ['a parted replica', { parted: 'b' }, [2, 3]],
+  ['no other copy', {}, [3]],
+  ['a parted replica, before the feature flag', { parted: 'b', featureFlags: allFlagsExcept(WARREN_0_7) }, [3]],
+])('the epochs that a queue without mirrors remembers with %s', (_, facts, remembered) => {
+  const { replica, queue } = placedQueue(facts)
+  const moved = { ...queue, epoch: 2, epochs: [{ epoch: 2, begunAt: 7, leader: 'a' }] }
+
+  const { epochs } = nextEpoch(replica.state, moved, { successor: 'a', index: 100 })
+
+  expect(epochs.map(({ epoch }) => epoch)).toEqual(remembered)
 })
 
 test('the quorum follows a sync set of the same size with other members (QUORUM-3)', () => {

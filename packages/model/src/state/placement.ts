@@ -239,7 +239,9 @@ export function nextEpoch(
 ): Pick<QueueRecord, 'epoch' | 'epochs'> {
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state, index), leader }
-  const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined
+  // A parted replica may return from another history and lead, so it must find the epochs that it shares with this one.
+  const hasParted = queue.parted.length > 0 && hasCapability(state.featureFlags, 'keepsEpochsForParted')
+  const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined && !hasParted
   const kept = hasOneReplica ? epochsUpToSiteChange(queue, state.sites.lastChange) : epochsToKeep(state, queue)
   const begun = afterRangesOf(queue, newest)
   return { epoch, epochs: kept.length === 0 ? [begun] : [...kept, begun] }

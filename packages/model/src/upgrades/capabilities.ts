@@ -71,6 +71,11 @@ const CAPABILITIES = {
     flag: WARREN_0_7,
     without: 'A message that a consumer on another node keeps requeueing stays at the head of its quorum queue.',
   },
+  keepsEpochsForParted: {
+    flag: WARREN_0_7,
+    without:
+      'A former mirror that returns from a partition and replaces a removed leader can lose messages that it had.',
+  },
 
   // 0.6.0
   reportsLogBacklog: {
