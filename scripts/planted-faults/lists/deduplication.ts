@@ -6,8 +6,16 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
     name: 'deduplication/mirror-stores-an-id-before-its-message',
     rules: ['DEDUP-1', 'REPLICA-5'],
     file: 'packages/broker/src/queues/mirror/replica.ts',
-    original: 'this.#withheldIds.withhold(leaderNotes, missing)',
+    original: 'this.#withheldIds.withhold(leaderNotes, missing, this)',
     faulty: 'leaderNotes',
+    test: 'packages/broker/src/queues/deduplication/failover.test.ts',
+  },
+  {
+    name: 'deduplication/mirror-withholds-the-id-of-a-settled-message',
+    rules: ['REPLICA-5'],
+    file: 'packages/broker/src/queues/deduplication/withheld-ids.ts',
+    original: ' || hasValidId(mirror, note[0], id)',
+    faulty: '',
     test: 'packages/broker/src/queues/deduplication/failover.test.ts',
   },
   {

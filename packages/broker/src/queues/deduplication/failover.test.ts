@@ -1,6 +1,6 @@
 /** Ids outlive the leader of their queue, whichever node a client publishes at. */
 import { plainToTable } from '@warren/codec'
-import type { Incarnation, NodeId, QueueName, VhostName } from '@warren/kernel'
+import { type Incarnation, type NodeId, present, type QueueName, type VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { queueDeclare, type TestClient } from '../../../../amqp/test-support/test-client.ts'
@@ -87,6 +87,39 @@ test.each([
   const client = await clientOf(cluster, b)
   for (const id of ['earlier', 'lost']) expect(await publish(client, id)).toBe('basic.ack')
   expect((await client.call(1, queueDeclare('q', { passive: true }))).method).toMatchObject({ messageCount: 2 })
+})
+
+test('a consumed message is not stored again after two failovers, if the first new leader still had it', async () => {
+  const cluster = await BrokerCluster.open([a, b, c])
+  const declaration = { kind: 'declareQueue', ...QUEUE, serverNamed: false, leader: a, mirrors: [b, c] } as const
+  const declared = plainToTable({ 'x-message-deduplication': true, 'x-cache-ttl': 600_000 })
+  await cluster.commit({ ...declaration, arguments: declared })
+  const [record] = cluster.node(c).metadata.current.queues(QUEUE.vhost)
+  const replica = present(cluster.node(c).broker.directory.replica(present(record).uid))
+  const first = await clientOf(cluster, a)
+  expect(await publish(first, 'one')).toBe('basic.ack')
+  await first.call(1, { kind: 'basic.get', queue: 'q', noAck: false })
+
+  cluster.network.break(a, b)
+  first.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
+  await cluster.pass(100)
+  expect(replica.size, 'only c has received the acknowledgement').toBe(0)
+
+  // `b` is promoted and starts a replication session, but fails before it has sent the message to `c`.
+  cluster.network.break(a, c)
+  cluster.network.port(c).hold(b)
+  cluster.node(a).metadata.isLagging = true
+  await cluster.commit({ kind: 'nodeDown', node: a, incarnation: 1 as Incarnation })
+  await cluster.quiet()
+  expect(replica.leader).toBe(b)
+  expect(replica.size, 'c lacks the message').toBe(0)
+  cluster.network.break(b, c)
+  cluster.node(b).metadata.isLagging = true
+  await cluster.commit({ kind: 'nodeDown', node: b, incarnation: 1 as Incarnation })
+
+  const last = await clientOf(cluster, c)
+  expect(await publish(last, 'one')).toBe('basic.ack')
+  expect((await last.call(1, queueDeclare('q', { passive: true }))).method).toMatchObject({ messageCount: 0 })
 })
 
 test.each([a, b, c])('a transaction at %s replaces the message that it acknowledges', async (node) => {

@@ -426,6 +426,17 @@ describe('deduplication ids (REPLICA-5)', () => {
     expect(logged()).toEqual([id(3).join('=')])
   })
 
+  test('a new session keeps the id of a settled message, but not that of a message that never arrived', () => {
+    const { replica, open, receive } = scripted()
+    open([], [])
+    replica.note(id(1), 0)
+    receive(1)
+    replica.settleRun(1, 1)
+    replica.note(id(2), 0)
+    open([1, 2], [1, 2].map(id))
+    expect(replica.notes.startingWith('id ')).toEqual([id(1)])
+  })
+
   test('the acknowledgement of a persistent message waits for its id', () => {
     const { replica, open, receive, answered } = scripted()
     open([1], [id(1)])

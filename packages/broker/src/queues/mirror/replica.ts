@@ -11,7 +11,7 @@
  * REPLICA-4 The delivery watermark reaches an in-sync replica before the first deliveries that it covers. The next
  * leader may use it only if its replica stayed in sync to the end, so a mirror does not write it to its log.
  * REPLICA-5 `notes` has a deduplication id only if the replica has its message, or the message was settled, or is the
- * next record of the session.
+ * next record of the session. A new session keeps the id of a settled message, even if its leader has the message.
  * REPLICA-8 The notes of a commit whose messages the replica has change in the same block of the log in which a new
  * session settles messages. A crash would otherwise leave messages without their decision, or a part without its
  * consumed messages.
@@ -328,7 +328,7 @@ export class Replica implements TurnMember {
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
   #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
     const leaderNotes = received.map((note) => inMirrorTime(note, this.#aheadMs))
-    const storable = this.#withheldIds.withhold(leaderNotes, missing) // REPLICA-5
+    const storable = this.#withheldIds.withhold(leaderNotes, missing, this) // REPLICA-5
     const skipped = new Set([NOTES.delivered, NOTES.partial, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
     const partial = this.notes.get(NOTES.partial)
