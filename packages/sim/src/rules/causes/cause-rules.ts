@@ -7,7 +7,7 @@
  * SIM-CAUSE-3 A cause that is a defence needs a client that the workload has made abusive.
  */
 import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
-import { hasCapability, type QueueRecord, type QueueSettings } from '@warren/model'
+import { hasCapability, type QueueRecord, type QueueSettings, wasInSync } from '@warren/model'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import { vhostOf } from '../../checkers/workload-choices.ts'
@@ -159,11 +159,21 @@ export class CauseCheck {
     if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
     // Until the upgrade is finished, a leader does not send its cause, which may be the user's choice.
     if (event.cause === 'unreported') return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
+    if (event.cause === 'tooFewReplicas' && awaitsManualSync(host, event.queue)) return true
     // FORWARD-1. The workloads' operators move a queue again before its former leader has forwarded everything.
     const hasMovedTwice = vhost === '/' && this.#history.countOf(`newEpoch ${event.queue?.name}`, sinceMs) >= 2
     const isPublish = event.outcome === 'nack' || event.outcome === 'drop'
     return hadFault || (event.cause === 'leaderChanged' && isPublish && hasMovedTwice)
   }
+}
+
+/** Whether the queue can reach its `min-in-sync` only with a new mirror, which its policy does not synchronise. */
+function awaitsManualSync(host: SimBroker, queue: RecordedQueue | undefined): boolean {
+  const record = queue?.uid === undefined ? undefined : host.metadata().queueByUid(queue.uid)
+  if (record?.settings.mirroring?.syncMode !== 'manual' || record.move !== undefined) return false
+  const newCount = record.mirrors.filter((node) => !wasInSync(record, node)).length
+  const otherCount = 1 + record.mirrors.length - newCount
+  return newCount > 0 && otherCount < record.settings.mirroring.minInSync
 }
 
 function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {
