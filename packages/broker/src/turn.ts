@@ -114,6 +114,10 @@ export class Turn {
     return this.#round
   }
 
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
   /** Sets the function that starts the log's write (`MessageLog.flush`). Called once, at startup. */
   setLogStart(startLog: () => void): void {
     this.#startLog = startLog

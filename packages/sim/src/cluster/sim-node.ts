@@ -514,7 +514,7 @@ export class SimNode {
     if (hooks.brokerOptions === undefined) {
       lowerSlices(broker.turn, random)
       if (isSliced(world)) broker.turn.sliceQueues = 1
-      checkTurnBudget(id, broker.turn.scheduler)
+      checkTurnBudget(id, broker.turn)
     }
     this.#host = new SimBroker({ id, incarnation, process, world, broker, metadata, messageLog, streams })
     this.application = this.#host
