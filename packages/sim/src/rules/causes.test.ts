@@ -56,6 +56,11 @@ test.each([
   expect(await refuse('consumerTimeout').then(() => 'accepted', String)).toContain(verdict)
 })
 
+test('a cluster whose feature flags have long been enabled must report every cause', async () => {
+  const { refuse } = await healthyNode()
+  await expect(refuse('unreported')).rejects.toThrow('SIM-CAUSE-2')
+})
+
 test('a crash explains a failure only until the node has recovered', async () => {
   const { cluster, node, refuse } = await healthyNode()
   node.crash()
