@@ -15,6 +15,7 @@ export const RELEASES = [
   { version: '0.5.1', commit: 'aa00bb553' },
   { version: '0.6.0', commit: 'a784f29b8' },
   { version: '0.6.1', commit: 'a8fd45814' },
+  { version: '0.7.0', commit: '0ea732988' },
 ] as const satisfies readonly Release[]
 
 export const FIRST_RELEASE: Release = RELEASES[0]

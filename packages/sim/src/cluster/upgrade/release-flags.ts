@@ -60,6 +60,7 @@ const ADDED_FLAGS = {
   '0.4.0': ['warren_0.4.0'],
   '0.5.0': ['warren_0.5.0'],
   '0.6.0': ['warren_0.6.0'],
+  '0.7.0': ['warren_0.7.0'],
 } as const
 
 export type Release = keyof typeof ADDED_FLAGS
