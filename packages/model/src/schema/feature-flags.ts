@@ -313,6 +313,12 @@ export const WARREN_0_7 = stableFlag(
   'The changes of Warren 0.7.0 that every node must support; changelog.md lists them',
 )
 
+/** One flag for all changes of 0.8.0 that an older member would misread. */
+export const WARREN_0_8 = stableFlag(
+  'warren_0.8.0',
+  'The changes of Warren 0.8.0 that every node must support; changelog.md lists them',
+)
+
 /** The queue argument that selects 2 or 32 priorities. It needs `WARREN_0_4`. */
 export const QUORUM_PRIORITIES_ARGUMENT = 'x-quorum-priorities'
 
@@ -372,6 +378,7 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
   WARREN_0_5,
   WARREN_0_6,
   WARREN_0_7,
+  WARREN_0_8,
   PARAMETERS,
 ]
 
