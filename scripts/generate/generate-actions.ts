@@ -37,6 +37,7 @@ function withDefaults(action: AnyAction, command: CommandDeclaration): CommandDe
   const defaults = {
     summary: action.summary,
     usage: usage.join(' '),
+    ...(action.dryRun !== undefined && { hasDryRun: true }),
     ...(subject && { refusesEmpty: `${subject.name} name` }),
   }
   return Object.assign({ name: command.name }, defaults, command, { arguments: all })

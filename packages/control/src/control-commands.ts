@@ -13,6 +13,7 @@ import {
   exactArguments,
 } from './adapter/command.ts'
 import { internalError, processRuns, unknownCommand, wrongState } from './adapter/failures.ts'
+import { intentOf, withoutPrefix } from './adapter/intent.ts'
 import { USER_COMMANDS, VHOST_COMMANDS } from './commands/access-commands.ts'
 import { BACKUP_COMMANDS } from './commands/cluster/backup-commands.ts'
 import { CLUSTER_COMMANDS, DEFINITION_COMMANDS } from './commands/cluster/cluster-commands.ts'
@@ -91,15 +92,17 @@ export class ControlCommands implements ControlHandler {
     channel?: DataChannel,
   ): Promise<ControlReply> {
     const reply = await this.#commands.run(() => this.#execute(request, emitRow, channel))
-    this.#audited?.({ request, client, problem: reply.kind === 'ok' ? undefined : reply.text })
+    this.#audited?.({ request: withoutPrefix(request), client, problem: reply.kind === 'ok' ? undefined : reply.text })
     return reply
   }
 
-  async #execute(request: ControlRequest, emitRow: (row: Json) => void, channel?: DataChannel): Promise<ControlReply> {
+  async #execute(sent: ControlRequest, emitRow: (row: Json) => void, channel?: DataChannel): Promise<ControlReply> {
+    const request = withoutPrefix(sent)
     const command = Object.hasOwn(COMMANDS, request.command) ? COMMANDS[request.command] : undefined
     if (command === undefined) return unknownCommand(request.command)
     try {
-      return await this.#run(command, { node: this.#node, request, emitRow, channel, log: this.#log })
+      const intent = intentOf(sent, command)
+      return await this.#run(command, { node: this.#node, request, intent, emitRow, channel, log: this.#log })
     } catch (error) {
       if (error instanceof CommandRefusal) return error.failure
       this.#log.error('control command failed', { command: request.command, error })

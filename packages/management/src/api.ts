@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
-import { type AppControl, type NodeControl, nextSlice } from '@warren/operations'
+import { type AppControl, type Intent, type NodeControl, nextSlice } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { authenticate, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
 import { CookieCipher } from './access/cookie-cipher.ts'
@@ -13,6 +13,7 @@ import { SETUP_PATH, type SetupLink } from './access/setup-link.ts'
 import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import type { Call } from './endpoint/call.ts'
 import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
+import { intentOf } from './endpoint/intent.ts'
 import { type CorsOptions, corsHeaders } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
 import { type Reply, send, withSecurityHeaders } from './http/reply.ts'
@@ -149,7 +150,7 @@ export class Api {
     if (page !== undefined) return page
     if (whole === '/') throw missing("The console has not been built. Run 'npm install' in Warren's directory.")
     if (!whole.startsWith(`${PREFIX}/`)) throw notFound()
-    const path = whole.slice(PREFIX.length)
+    const { intent, path } = intentOf(whole.slice(PREFIX.length), request)
     for (const [name, value] of Object.entries(request.method === 'GET' ? presets : {}))
       if (!url.searchParams.has(name)) url.searchParams.set(name, value)
     const found = this.#router.find('GET', path)
@@ -161,12 +162,14 @@ export class Api {
     const declared = Object.hasOwn(resource, method) ? resource[method] : undefined
     if (declared === undefined) throw new HttpError(405, undefined, { allow })
     requireRouteEnabled(this.#options.restrictions, method, route)
+    if (intent.kind !== 'run' && declared.hasDryRun !== true) throw missing('this route has no dry run')
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
     return this.#run(
       declared,
       request,
       url,
       unescapeDots(found.params as Readonly<Record<string, string>>, url.searchParams),
+      intent,
     )
   }
 
@@ -175,6 +178,7 @@ export class Api {
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
+    intent: Intent = { kind: 'run' },
   ): Promise<Reply> {
     const { searchParams: query } = url
     const app = this.#app()
@@ -214,6 +218,7 @@ export class Api {
       query,
       request,
       raw,
+      intent,
       holdResponse: (bytes) => this.#bodies.holdResponse(request, account, bytes),
       clearRates: () => this.#rates.clear(),
     }

@@ -41,6 +41,9 @@ export {
 export { moveSessionsAway } from './queues/move-sessions.ts'
 export { synchronise } from './queues/replica-progress.ts'
 export * from './registry/action.ts'
+export * from './registry/check-effects.ts'
+export * from './registry/effects.ts'
+export * from './registry/effects-report.ts'
 export * from './registry/entry-points.ts'
 export { exchangeName, fieldType, isJsonObject, JSON_OBJECT, type JsonObject } from './registry/fields.ts'
 export {

@@ -1,6 +1,6 @@
 /** The adapter between ctl and the registry of operator actions: arguments in, RabbitMQ's texts and exit codes out. */
 
-import { assert, type ExchangeName, ITEM_US, type QueueName, type VhostName } from '@warren/kernel'
+import { assert, type ExchangeName, ITEM_US, present, type QueueName, type VhostName } from '@warren/kernel'
 import type { ExchangeRecord, QueueRecord } from '@warren/model'
 import {
   type Action,
@@ -9,9 +9,11 @@ import {
   type AnyAction,
   actionErrorText,
   type CommandDeclaration,
+  checkEffects,
   type DeletedQueue,
   deletedQueueText,
   type EntryAction,
+  type Intent,
   inSlices,
   isEntryAction,
   isJsonObject,
@@ -21,7 +23,7 @@ import {
   runAction,
   runOnQueue,
 } from '@warren/operations'
-import type { ControlReply, Json } from '@warren/rpc'
+import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
 import type { z } from 'zod'
 import {
   type AppContext,
@@ -30,12 +32,14 @@ import {
   type ControlCommandTable,
   DONE,
   done,
+  flagOption,
   nameArgument,
   numberOption,
   vhostOption,
 } from './command.ts'
 import { checkRequest, declaredInput } from './declared-input.ts'
 import { changeRefused, queueRefusal, refused } from './failures.ts'
+import { effectsReply } from './intent.ts'
 
 /** Returns RabbitMQ's wording where a command has its own, and undefined for the usual one. */
 export type Wording = (error: ActionError, context: AppContext) => ControlReply | undefined
@@ -81,24 +85,36 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
   assert(first !== undefined, `action ${action.name} declares no command`)
   return {
     needs: 'running',
+    hasDryRun: action.dryRun !== undefined,
     async run(context) {
       const { app, request } = context
       const command = commands.find((one) => requestNames(one).includes(request.command)) ?? first
-      const stale = command.catchesUp === undefined ? [] : await catchUp(app)
+      const intent = context.intent ?? olderIntent(command, request)
+      const stale = command.catchesUp === undefined && intent.kind === 'run' ? [] : await catchUp(app)
       checkRequest(untyped, command, request)
       const declared = declaredInput(untyped, command, request) as z.input<Schema> // The action validates it.
       const input = adapter.input?.(context, declared) ?? declared
-      let queue: QueueRecord | undefined
-      let outcome: Outcome<Output>
-      if ('takesQueue' in action) {
-        queue = await (adapter.queue?.(context) ?? subjectOf(context, action))
-        outcome = await runOnQueue(context, action, queue, input)
-      } else outcome = await runAction({ ...context, waiter: waiterOf(context) }, action, input)
-      if (!outcome.ok) return adapter.refused?.(outcome.error, context) ?? declaredFailure(command, outcome.error)
+      const failed = (error: ActionError) => adapter.refused?.(error, context) ?? declaredFailure(command, error)
+      const queue = 'takesQueue' in action ? await (adapter.queue?.(context) ?? subjectOf(context, action)) : undefined
+      const verdict = await checkEffects(context, action, { intent, input, queue })
+      if (!verdict.ok) return failed(verdict.error)
+      if (verdict.value.kind !== 'run') return effectsReply(verdict.value)
+
+      const bounded = { ...context, confirmed: verdict.value.confirmed }
+      const outcome = await ('takesQueue' in action
+        ? runOnQueue(bounded, action, present(queue), input)
+        : runAction({ ...bounded, waiter: waiterOf(context) }, action, input))
+      if (!outcome.ok) return failed(outcome.error)
       if (adapter.reply !== undefined) return adapter.reply(outcome.value, context, input, queue)
       return declaredReply(command, outcome.value, input, context, command.catchesUp === 'orWarns' ? stale : [])
     },
   }
+}
+
+/** An older ctl sends `--dry-run` under the plain name. Only a command that declares the option handles it itself. */
+function olderIntent({ options = [] }: CommandDeclaration, request: ControlRequest): Intent {
+  const isDeclared = options.some(({ flags }) => flags === '--dry-run')
+  return { kind: !isDeclared && flagOption(request, 'dry-run') ? 'dryRun' : 'run' }
 }
 
 /** ctl's own default timeout. */

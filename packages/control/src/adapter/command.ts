@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Log } from '@warren/kernel'
 import { NAME_BYTES_MAX } from '@warren/model'
-import type { AppControl, NodeControl } from '@warren/operations'
+import type { AppControl, Intent, NodeControl } from '@warren/operations'
 import type { ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
 import { badArgument, type Failure, invalidOption, usage, wrongState } from './failures.ts'
 
@@ -11,6 +11,8 @@ export interface CommandContext {
   readonly request: ControlRequest
   readonly log: Log
   readonly channel?: DataChannel | undefined
+  /** Absent for a plain request, and always for a command without `hasDryRun`. */
+  readonly intent?: Intent | undefined
   emitRow(row: Json): void
 }
 
@@ -24,7 +26,7 @@ type Run<Context> = (context: Context, ...values: string[]) => Promise<ControlRe
  * `needs` is the state of the application in which the command can run. With `arguments`, the request must have exactly
  * that many, and `run` receives them.
  */
-export type ControlCommand = { readonly arguments?: number } & (
+export type ControlCommand = { readonly arguments?: number; readonly hasDryRun?: boolean } & (
   | { readonly needs: 'running'; readonly run: Run<AppContext> }
   /** `notRunning`: stopped, or waiting for other nodes during the start or a partition. */
   | { readonly needs: 'stopped' | 'notRunning' | 'anything'; readonly run: Run<CommandContext> }
@@ -85,7 +87,7 @@ export function positiveArgument(request: ControlRequest, index: number): number
 }
 
 /** Options that ctl adds to any request. */
-export const GENERAL_OPTIONS: readonly string[] = ['announce', 'timeout']
+export const GENERAL_OPTIONS: readonly string[] = ['announce', 'timeout', 'confirmation']
 
 /** For destructive commands: an option that a newer ctl sends must not be ignored. Throws CommandRefusal. */
 export function allowOptions(request: ControlRequest, allowed: readonly string[]): void {

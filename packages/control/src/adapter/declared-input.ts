@@ -13,7 +13,9 @@ export function checkRequest(action: AnyAction, command: CommandDeclaration, req
   if (given > declared.length && declared.at(-1)?.isVariadic !== true) {
     throw new CommandRefusal(usage('too many arguments.'))
   }
-  if (command.refusesUnknownOptions === true) allowOptions(request, options.map(longName))
+  if (command.refusesUnknownOptions === true) {
+    allowOptions(request, [...options.map(longName), ...(action.dryRun === undefined ? [] : ['dry-run'])])
+  }
 }
 
 /** The action validates the result. Throws CommandRefusal. */

@@ -2,6 +2,7 @@
 
 import { fail, ok, type Result, withoutPort } from '@warren/kernel'
 import { Argument, Command, CommanderError, InvalidArgumentError, Option } from 'commander'
+import { specFor } from '../commands/actions/dry-run-spec.ts'
 import { commandsOf, findCommand } from '../commands/command-table.ts'
 import { completeNodeName } from '../invocation/node-name.ts'
 import type { Program } from '../invocation/program.ts'
@@ -211,7 +212,7 @@ function toInvocation(
   const invalid = (exitCode: number, text: string) => fail<Misuse>({ kind: 'invalid', exitCode, text, spec })
   if (unknown.length > 0) return invalid(EXIT_USAGE, `Info key(s) ${unknown.join(',')} are not supported`)
   const invocation: Invocation = {
-    spec,
+    spec: specFor(spec, found.options as Invocation['options']),
     argv,
     node: withoutPort(target.value),
     target: target.value,

@@ -3,6 +3,7 @@
 import type { Program } from '../invocation/program.ts'
 import { type CommandSpec, type Invocation, type PartialSpec, specsByName } from '../spec/command-spec.ts'
 import { ACTION_SPECS } from './actions/action-specs.ts'
+import { withDryRunOptions } from './actions/dry-run-spec.ts'
 import { CLUSTER_SPECS } from './cluster-specs.ts'
 import { DEFINITION_SPECS } from './definition-specs.ts'
 import { HEALTH_SPECS } from './health-specs.ts'
@@ -72,7 +73,9 @@ export const HAND_WRITTEN_SPECS: readonly PartialSpec[] = [
 ]
 
 /** An adapted command replaces the entry of its action. */
-export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName([...ACTION_SPECS, ...HAND_WRITTEN_SPECS])
+export const COMMANDS: ReadonlyMap<string, CommandSpec> = specsByName(
+  [...ACTION_SPECS, ...HAND_WRITTEN_SPECS].map(withDryRunOptions),
+)
 
 /** rabbitmq-plugins has its own table, because names such as `list` and `set` would be ambiguous in ctl. */
 export function commandsOf(program: Program): ReadonlyMap<string, CommandSpec> {

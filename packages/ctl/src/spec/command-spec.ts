@@ -93,6 +93,8 @@ export interface CommandSpec {
   readonly requestName?: (invocation: Invocation) => string
   /** Further arguments for the node. They make an older node refuse an option that it must not ignore. */
   readonly extraArguments?: (invocation: Invocation) => readonly string[]
+  /** The command takes `--dry-run` and `--confirmation` (`dry-run-spec.ts`). */
+  readonly hasDryRun?: true
   readonly section: HelpSection
   readonly summary: string
   /** Options and arguments as in RabbitMQ's usage lines, without the general options before the command. */

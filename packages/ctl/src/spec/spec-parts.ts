@@ -77,6 +77,7 @@ export interface ActionCommand
     'name' | 'aliases' | 'section' | 'summary' | 'usage' | 'arguments' | 'options' | 'hasJsonErrors' | 'coversAllVhosts'
   > {
   readonly sentAs?: string
+  readonly hasDryRun?: true
   readonly banner?: string
   readonly refusesEmpty?: string
   readonly output?:

@@ -1,14 +1,17 @@
 /** The adapter between HTTP and the registry of operator actions: a request in, RabbitMQ's statuses and JSON out. */
 
-import type { VhostName } from '@warren/kernel'
+import { present, type VhostName } from '@warren/kernel'
 import type { Access, QueueRecord } from '@warren/model'
 import {
   type ActionContext,
   type ActionError,
   actionErrorText,
+  type Confirmed,
+  checkEffects,
   type DeletedQueue,
   deletedQueueText,
   type EntryAction,
+  EXCEEDED_TEXT,
   type Outcome,
   type Permission,
   parseActionInput,
@@ -65,7 +68,7 @@ export function actionEndpoint<Schema extends z.ZodObject, Output>(
     const value = await perform(call, action, given, refused)
     return reply?.(value, call) ?? status
   }
-  return adapterEndpoint(action, run, spec)
+  return adapterEndpoint(action, run, { ...spec, hasDryRun: action.dryRun !== undefined })
 }
 
 /** One of RabbitMQ's routes that needs nothing but its path, and responds with 204. */
@@ -73,7 +76,8 @@ export function pathEndpoint<Schema extends z.ZodObject, Output>(
   action: EntryAction<Schema, Output>,
   spec: AdapterSpec<z.ZodObject> = {},
 ): Endpoint {
-  return adapterEndpoint(action, (call) => performAtPath(call, action).then(() => NO_CONTENT), spec)
+  const run = (call: Call): Promise<Reply> => performAtPath(call, action).then(() => NO_CONTENT)
+  return adapterEndpoint(action, run, { ...spec, hasDryRun: action.dryRun !== undefined })
 }
 
 export type Declared = { readonly name: string; readonly summary: string; readonly permission: Permission }
@@ -110,32 +114,58 @@ function documented({ name, permission }: Declared): Pick<Endpoint, 'action' | '
   return { action: name, ...(text !== undefined && { permissions: text }) }
 }
 
+type Input<Schema extends z.ZodObject> = NoInfer<z.input<Schema>> | (() => NoInfer<z.input<Schema>>)
+
 /**
  * Checks the permission of the action and runs it. An `input` that is a function is called after the subject has been
- * found and its permission checked. Throws HttpError.
+ * found and its permission checked. Throws HttpError, also for the response to a dry run.
  */
 export async function perform<Schema extends z.ZodObject, Output>(
   call: Call,
   action: EntryAction<Schema, Output>,
-  input: NoInfer<z.input<Schema>> | (() => NoInfer<z.input<Schema>>),
+  input: Input<Schema>,
   refused?: Wording,
 ): Promise<Output> {
+  const { given, queue, confirmed } = await admit(call, action, input, refused)
+  const context = { ...contextOf(call), confirmed }
+  if (!('takesQueue' in action)) return accepted(await runAction(context, action, given), refused)
+  return accepted(await runOnQueue(context, action, present(queue), given), refused)
+}
+
+/**
+ * For a route that does the work of an action by itself, such as in a session: ends a dry run, and a request that
+ * exceeds its confirmation, as `perform` does. Does nothing for a plain request. Throws HttpError.
+ */
+export async function confirm<Schema extends z.ZodObject, Output>(
+  call: Call,
+  action: EntryAction<Schema, Output>,
+  input: Input<Schema>,
+  refused?: Wording,
+): Promise<Confirmed | undefined> {
+  return call.intent.kind === 'run' ? undefined : (await admit(call, action, input, refused)).confirmed
+}
+
+async function admit<Schema extends z.ZodObject, Output>(
+  call: Call,
+  action: EntryAction<Schema, Output>,
+  input: Input<Schema>,
+  refused: Wording | undefined,
+): Promise<{ given: z.input<Schema>; queue: QueueRecord | undefined; confirmed: Confirmed | undefined }> {
   requireTag(call.caller, action.permission.tag)
-  const permittedInput = async <Subject>(permission: Permission<z.output<Schema>, Subject>, subject: Subject) => {
-    const given = typeof input === 'function' ? input() : input
-    const parsed = accepted(parseActionInput(action.input, given), refused)
-    const user = permission.user?.(parsed)
-    if (user !== undefined && user !== call.caller.user.name) requireTag(call.caller, 'administrator')
-    await requireResources(call, () => permission.resources?.(parsed, call.app.metadata, subject) ?? [])
-    return given
-  }
-  if (!('takesQueue' in action)) {
-    const given = await permittedInput(action.permission, undefined)
-    return accepted(await runAction(contextOf(call), action, given), refused)
-  }
-  const queue = await permittedSubject(call, action)
-  const given = await permittedInput(action.permission, queue)
-  return accepted(await runOnQueue(contextOf(call), action, queue, given), refused)
+  const queue = 'takesQueue' in action ? await permittedSubject(call, action) : undefined
+  const permission = action.permission as Permission<z.output<Schema>, typeof queue> // A queue action has a queue.
+  const given = typeof input === 'function' ? input() : input
+  const parsed = accepted(parseActionInput(action.input, given), refused)
+  const user = permission.user?.(parsed)
+  if (user !== undefined && user !== call.caller.user.name) requireTag(call.caller, 'administrator')
+  await requireResources(call, () => permission.resources?.(parsed, call.app.metadata, queue) ?? [])
+
+  const request = { intent: call.intent, input: given, queue }
+  const verdict = accepted(await checkEffects(contextOf(call), action, request), refused)
+  if (verdict.kind === 'run') return { given, queue, confirmed: verdict.confirmed }
+  // The response is thrown, so that no route can continue as if the action had run.
+  if (verdict.kind === 'dryRun') throw new HttpError(200, verdict.effects)
+  throw new HttpError(409, { error: 'effects_changed', reason: EXCEEDED_TEXT, effects: verdict.effects })
 }
 
 /** Performs an action whose input is the path: its parameters, and `vhosts` as for a declared route. Throws HttpError. */

@@ -1,7 +1,7 @@
 /** An authenticated request, as a route receives it. */
 import type { IncomingMessage } from 'node:http'
 import type { Log, VhostName } from '@warren/kernel'
-import type { AppControl, NodeControl } from '@warren/operations'
+import type { AppControl, Intent, NodeControl } from '@warren/operations'
 import type { Caller } from '../access/caller.ts'
 import type { Restrictions } from '../access/restrictions.ts'
 import type { GrowthOf } from '../views/rates.ts'
@@ -24,6 +24,8 @@ export interface Call {
   readonly query: URLSearchParams
   readonly request: IncomingMessage
   readonly raw: Buffer
+  /** Always `run`, unless the endpoint has a dry run. */
+  readonly intent: Intent
 }
 
 /** Returns a path parameter that the route declares. */

@@ -97,6 +97,7 @@ function declaredEndpoint(
   const query = Object.fromEntries(inQuery.map(([name, field]) => [name, querySchema(shape[field])]))
   return strictAdapterEndpoint(action, run, {
     status: [route.responds === undefined ? 204 : 200],
+    hasDryRun: action.dryRun !== undefined,
     query: { ...listQuery(route), ...query },
     ...(inBody.length > 0 && { body: route.body?.schema ?? fields }),
   })

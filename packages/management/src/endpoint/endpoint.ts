@@ -24,6 +24,8 @@ export interface EndpointSpec<Schema = z.ZodType> {
   readonly response?: 'text/plain'
   /** Documents the permissions that `run` checks, to complete "permission to": `read the queue`. */
   readonly permissions?: string
+  /** The route is also served below `/dry-run` and `/confirmed`. It calls `perform` or `confirm` before any change. */
+  readonly hasDryRun?: boolean
   /** For a vhost that does not exist: `runs` for a list that is then empty, or RabbitMQ's error if it is not 404. */
   readonly withoutVhost?: 'runs' | (() => HttpError)
 }

@@ -17,6 +17,7 @@ import {
 } from '@warren/model'
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
+import type { Confirmed, FoundEffects } from './effects.ts'
 import type { CommandDeclaration, RouteDeclaration } from './entry-points.ts'
 import { NO_INPUT } from './fields.ts'
 
@@ -63,6 +64,8 @@ export interface ActionContext extends Place {
   readonly user?: ActingUser
   /** Present if the caller can wait for a long outcome and show its progress, as ctl does. */
   readonly waiter?: { readonly timeoutMs: number; report(progress: string): void }
+  /** Present if the request carries a confirmation. An action on counted messages stops at its positions. */
+  readonly confirmed?: Confirmed | undefined
 }
 
 interface Declaration<Schema extends z.ZodObject, Output, Subject> {
@@ -77,6 +80,11 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
    * refused on a standby node, unless it is `fromEitherSite`.
    */
   readonly changesMessages?: true | 'fromEitherSite'
+  /**
+   * The effects that the action would have now. It runs on the node that received the request, and changes nothing. It
+   * refuses what the action would refuse, and names only objects that the caller may see.
+   */
+  dryRun?(context: ActionContext, input: z.output<Schema>, subject: Subject): Returned<FoundEffects>
   readonly route?: RouteDeclaration<
     NoInfer<FieldOf<z.input<Schema>>>,
     NoInfer<FieldOf<Output>>,
