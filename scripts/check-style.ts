@@ -32,7 +32,7 @@ const CHARGED_PACKAGES = packagesThatAre('charged')
 /** Other product code uses a queue's parts through the views in that folder. */
 const QUEUE_PARTS = {
   use: /\b(?:queue|local|target)\??\.(?:machine|pump|admission|consumerRegistry)\b|\{[^{}]*\b(?:machine|pump|admission|consumerRegistry)\b[^{}]*\}(?:: LocalQueue| = queue\b| of .*[qQ]ueues\b)/,
-  forbiddenIn: /^packages\/(?!sim\/|broker\/src\/queues\/local\/)[^/]+\/src\/(?!.*\.test\.ts$)/,
+  forbiddenIn: /^packages\/(?!sim\/|broker\/src\/queues\/leader\/)[^/]+\/src\/(?!.*\.test\.ts$)/,
 }
 /** Other product code has a `QueueHandle`, a `CommitQueue`, a `LeaderQueue` or a view instead of the class. */
 const WHOLE_QUEUE = {
@@ -119,7 +119,7 @@ function checkSource(file: string): void {
     if (file !== source && cast.test(text)) problems.push(`${file}: casts to the result of a check; only ${source} may`)
   }
   if (QUEUE_PARTS.forbiddenIn.test(file) && QUEUE_PARTS.use.test(text))
-    problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/local/views`)
+    problems.push(`${file}: uses a part of a LocalQueue; add what it needs to a view in queues/leader/views`)
   if (WHOLE_QUEUE.forbiddenIn.test(file) && WHOLE_QUEUE.use.test(text))
     problems.push(`${file}: names LocalQueue; use one of the narrow types that local-queue.ts lists`)
   const protocolImport = PROTOCOL_IMPORT.forbiddenIn.test(file) ? PROTOCOL_IMPORT.use.exec(text)?.[1] : undefined

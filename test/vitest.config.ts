@@ -18,7 +18,7 @@ const MOCKING = globSync(UNIT, { cwd: root }).filter((file) =>
 )
 /** These measure the heap or count open sockets, which depend on what other test files have left in the process. */
 const MEASURING = [
-  'packages/broker/src/queues/freed-queues.test.ts',
+  'packages/broker/src/queues/directory/freed-queues.test.ts',
   'packages/testkit/src/heap/retained-objects.test.ts',
   'packages/session/src/route-sweeper.test.ts',
   'packages/mqtt/src/heap-charges.test.ts',
@@ -28,9 +28,9 @@ const MEASURING = [
 const EXHAUSTIVE = [
   'packages/amqp/src/channel/delivering/failover.property.test.ts',
   'packages/amqp10/src/connection/fuzz.test.ts',
-  'packages/broker/src/queues/{lane-break,message-dispatcher,local/queue-arguments}.test.ts',
+  'packages/broker/src/queues/{remote/lane-break,directory/message-dispatcher,leader/queue-arguments}.test.ts',
   'packages/model/src/patterns/pattern.test.ts',
-  'packages/broker/src/queues/wire/record-layout.property.test.ts',
+  'packages/broker/src/queues/records/wire/record-layout.property.test.ts',
   'packages/mqtt/src/{conformance,connection/fuzz}.test.ts',
   'packages/sim/src/**/*-crash.test.ts',
 ]

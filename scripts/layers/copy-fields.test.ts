@@ -3,7 +3,7 @@ import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
 import { CODECS, copyFieldReads } from './copy-fields.ts'
 
-const FILE = 'packages/broker/src/queues/queue-roles.ts'
+const FILE = 'packages/broker/src/queues/directory/roles/queue-roles.ts'
 
 test.each([
   ['parted', 'queue.parted.includes(node)'],
@@ -35,7 +35,7 @@ test.each([
 test.each([
   ['packages/model/src/state/parted.ts', 0],
   ['packages/recovery/src/verdict.ts', 0],
-  ['packages/broker/src/queues/queue-roles.test.ts', 0],
+  ['packages/broker/src/queues/directory/roles/queue-roles.test.ts', 0],
   ['packages/salvage/src/history/lost-end.ts', 0],
   ['packages/salvage/src/history/lost-history.ts', 1],
   ['packages/sim/src/cluster/sim-cluster.ts', 1],

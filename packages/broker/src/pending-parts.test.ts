@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from './confirm-parts.ts'
 import { PendingParts, SafeIndex } from './pending-parts.ts'
-import { RemotePublishes } from './queues/peers/client/remote-publishes.ts'
+import { RemotePublishes } from './queues/remote/peers/client/remote-publishes.ts'
 
 function recorder(): { tracker: ConfirmParts; log: string[] } {
   const log: string[] = []

@@ -2,8 +2,8 @@
 
 import { RefusalRecorder } from '@warren/kernel'
 import type { Fake } from '@warren/testkit/fakes'
-import type { DormantDependencies } from '../src/queues/local/dormant-queue.ts'
-import type { Note } from '../src/queues/notes/note-kinds.ts'
+import type { DormantDependencies } from '../src/queues/leader/dormant-queue.ts'
+import type { Note } from '../src/queues/records/notes/note-kinds.ts'
 import { NodeCounts } from '../src/statistics/node-counts.ts'
 import { NotedQueue } from './queue-fakes.ts'
 

@@ -27,8 +27,8 @@ import { MemoryDisk } from '@warren/testkit/fakes'
 import { SteppedCluster, type SteppedNode, type SteppedOptions } from '../../sim/test-support/stepped-cluster.ts'
 import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'
-import { LocalQueue } from '../src/queues/local/local-queue.ts'
-import type { QueueHandle } from '../src/queues/message-dispatcher.ts'
+import type { QueueHandle } from '../src/queues/directory/message-dispatcher.ts'
+import { LocalQueue } from '../src/queues/leader/local-queue.ts'
 
 export const VHOST = '/' as VhostName
 /** Most tests keep the open queue while time passes, so no queue falls asleep unless a test asks for it. */

@@ -17,7 +17,7 @@ import {
 import { type Command, FEATURE_FLAG_NAMES as featureFlags, Metadata, type QueueRecord } from '@warren/model'
 import { QueueMachine } from '@warren/queue'
 import type { LocalRequest } from '../src/queue-operations.ts'
-import type { Note } from '../src/queues/notes/note-kinds.ts'
+import type { Note } from '../src/queues/records/notes/note-kinds.ts'
 
 export const [A, B, C] = ['a', 'b', 'c'] as [NodeId, NodeId, NodeId]
 

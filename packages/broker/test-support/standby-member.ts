@@ -3,11 +3,16 @@ import type { LogIndex, NodeId } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import { fake, ManualTime } from '@warren/testkit/fakes'
-import type { Note } from '../src/queues/notes/note-kinds.ts'
-import { readReceived } from '../src/queues/notes/standby-notes.ts'
+import type { Note } from '../src/queues/records/notes/note-kinds.ts'
+import { readReceived } from '../src/queues/records/notes/standby-notes.ts'
+import * as mirror from '../src/queues/records/wire/mirror-codec.ts'
+import {
+  KIND_STANDBY_MARKED,
+  NO_ROUND,
+  readMarkAnswer,
+  type SentMark,
+} from '../src/queues/records/wire/standby-codec.ts'
 import { StandbyReplicas } from '../src/queues/standby/standby-replicas.ts'
-import * as mirror from '../src/queues/wire/mirror-codec.ts'
-import { KIND_STANDBY_MARKED, NO_ROUND, readMarkAnswer, type SentMark } from '../src/queues/wire/standby-codec.ts'
 import { Turn } from '../src/turn.ts'
 import { A, C, recordWith } from './queue-fakes.ts'
 import { longstr, placed, RecordedLane, ranges, record, u8, u32, u64 } from './wire-records.ts'

@@ -3,8 +3,12 @@ import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { MessageRef, NO_TTL, type NodeId } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
 import type { ConfirmParts } from '../src/confirm-parts.ts'
-import { BatchWriter } from '../src/queues/wire/batch-writer.ts'
-import { BATCH_HEADER_BYTES, PEER_PROTOCOL_VERSION, RECORD_HEADER_BYTES } from '../src/queues/wire/peer-codec.ts'
+import { BatchWriter } from '../src/queues/records/wire/batch-writer.ts'
+import {
+  BATCH_HEADER_BYTES,
+  PEER_PROTOCOL_VERSION,
+  RECORD_HEADER_BYTES,
+} from '../src/queues/records/wire/peer-codec.ts'
 
 export interface WireRecord {
   readonly kind: number

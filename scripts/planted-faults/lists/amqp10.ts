@@ -35,7 +35,7 @@ export const AMQP10_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'amqp10/annotations-are-lost-in-a-failover',
-    file: 'packages/broker/src/queues/notes/annotation-notes.ts',
+    file: 'packages/broker/src/queues/records/notes/annotation-notes.ts',
     original: 'this.#queue.note(NOTES.annotations + index, text)',
     faulty: 'this.#queue.notes.set(NOTES.annotations + index, text)',
     test: 'packages/amqp10/src/deliveries/modified-outcome.test.ts',

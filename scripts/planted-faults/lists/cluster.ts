@@ -34,13 +34,13 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn(
     'demotion',
-    'packages/broker/src/queues/local/takeover/log-waits.ts',
-    'packages/broker/src/queues/local/takeover/log-waits.test.ts',
+    'packages/broker/src/queues/leader/takeover/log-waits.ts',
+    'packages/broker/src/queues/leader/takeover/log-waits.test.ts',
     {
       'confirms-on-a-minority': ['isInherited && mayConfirm(after)', 'isInherited', 'LOGWAIT-1'],
     },
   ),
-  ...faultsIn('disk-pause', 'packages/broker/src/queues/local/local-publisher.ts', PAUSE_TEST, {
+  ...faultsIn('disk-pause', 'packages/broker/src/queues/leader/local-publisher.ts', PAUSE_TEST, {
     'nacks-at-the-demotion': [" && this.#metadata.ownDisk.diskStall === 'hang'", '', 'DISKPAUSE-1'],
     'waits-for-a-hung-disk': ['if (this.#isHung) this.#releaseMoved()', '', 'LOGWAIT-2'],
     'confirms-before-the-definition': ['if (target.isUnstored) this.#awaitDefinition()', '', 'DRIVER-8'],
@@ -48,7 +48,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     'waits-for-a-definition-for-ever': ["this.#unstored.failAll({ cause: 'queueNotReady' })", 'void 0', 'DISKPAUSE-1'],
     'nacks-duplicates': ['this.#keepDuplicate(message)', 'void 0', 'FORWARD-7'],
   }),
-  ...faultsIn('disk-pause', 'packages/broker/src/queues/local/admission.ts', PAUSE_TEST, {
+  ...faultsIn('disk-pause', 'packages/broker/src/queues/leader/admission.ts', PAUSE_TEST, {
     'refuses-for-a-new-queue': [
       'message.isDeadLetter || message.isCommitted\n    return isRetried',
       'true\n    return isRetried',
@@ -250,10 +250,10 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'cluster/drops-recovered-messages-before-the-leader-connects',
-    file: 'packages/broker/src/queues/unclaimed-messages.ts',
+    file: 'packages/broker/src/queues/directory/roles/unclaimed-messages.ts',
     original: '!this.#isConnected(leader)',
     faulty: 'false',
-    test: 'packages/broker/src/queues/stray-messages.test.ts',
+    test: 'packages/broker/src/queues/directory/roles/stray-messages.test.ts',
   },
   {
     name: 'cluster/matches-policies-differently-from-older-members',
@@ -305,7 +305,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/confirms-for-an-unstored-queue',
     rules: ['DRIVER-8'],
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: '!durable || this.#dependencies.isStored(uid)',
     faulty: 'true',
     test: 'packages/sim/src/disk/unstored-queue.test.ts',

@@ -2,14 +2,14 @@
 import { faultsIn, type PlantedFault } from '../planted-fault.ts'
 
 const BACK = 'packages/queue/src/requeues/back-of-queue.ts'
-const MACHINE_SETTINGS = 'packages/broker/src/queues/local/pump/machine-settings.ts'
+const MACHINE_SETTINGS = 'packages/broker/src/queues/leader/pump/machine-settings.ts'
 const FAILING_TEST = 'packages/amqp/src/channel/delivering/failing-messages.test.ts'
 
 export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/new-leader-asks-only-replicas-for-claims',
     rules: ['CLAIM-1'],
-    file: 'packages/broker/src/queues/delivery-claims.ts',
+    file: 'packages/broker/src/queues/directory/delivery-claims.ts',
     original: 'const peers = this.#runningPeers()',
     faulty: 'const peers = this.#runningPeers().filter(({ id }) => queue.record.mirrors.includes(id))',
     test: 'packages/amqp/src/channel/delivering/holders.test.ts',
@@ -17,10 +17,10 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/handles-a-settlement-before-the-rest-of-its-claims',
     rules: ['PEERLANE-6'],
-    file: 'packages/broker/src/queues/wire/peer-lane.ts',
+    file: 'packages/broker/src/queues/records/wire/peer-lane.ts',
     original: 'this.#unfinished !== undefined || !this.#scheduler.mayRun(this.#work)',
     faulty: 'false',
-    test: 'packages/broker/src/queues/wire/peer-lane.test.ts',
+    test: 'packages/broker/src/queues/records/wire/peer-lane.test.ts',
   },
   {
     name: 'combined/claims-a-message-before-recalling-its-count',
@@ -33,7 +33,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/locks-a-message-whose-claim-is-deferred',
     rules: ['CLAIMED-2'],
-    file: 'packages/broker/src/queues/local/consumer-registry.ts',
+    file: 'packages/broker/src/queues/leader/consumer-registry.ts',
     original: 'this.#claimed?.applyIfDeferred(index)',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
@@ -41,7 +41,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/resumes-a-holder-with-a-part-of-its-claims',
     rules: ['CLAIMED-3'],
-    file: 'packages/broker/src/queues/local/takeover/claimed-messages.ts',
+    file: 'packages/broker/src/queues/leader/takeover/claimed-messages.ts',
     original: ' || this.#partialAnswerCount > 0',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
@@ -49,7 +49,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/ignores-a-settlement-whose-claim-is-deferred',
     rules: ['CLAIMED-2'],
-    file: 'packages/broker/src/queues/local/consumer-registry.ts',
+    file: 'packages/broker/src/queues/leader/consumer-registry.ts',
     original: 'this.#claimed?.settling(index)',
     faulty: '',
     test: 'packages/broker/src/queues/mirror/sliced-recall.test.ts',
@@ -57,7 +57,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   {
     name: 'combined/delivers-a-group-before-it-is-replicated',
     rules: ['DELIVERY-6', 'CLAIM-6'],
-    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    file: 'packages/broker/src/queues/leader/pump/delivery-notes.ts',
     original: 'reach.ceiling = 0',
     faulty: 'return',
     test: 'packages/amqp/src/channel/delivering/holders.test.ts',
@@ -102,7 +102,7 @@ export const COMBINED_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('combined/failing', MACHINE_SETTINGS, FAILING_TEST, {
     'reorders-for-a-single-active-consumer': [' || singleActiveConsumer || ', ' || ', 'RETURNS-3'],
   }),
-  ...faultsIn('combined/failing', 'packages/broker/src/queues/local/takeover/returns-recall.ts', FAILING_TEST, {
+  ...faultsIn('combined/failing', 'packages/broker/src/queues/leader/takeover/returns-recall.ts', FAILING_TEST, {
     'next-leader-forgets-the-failures': ['if (failing === 1) machine.returns.recallFailing(index)', '', 'RETURNS-3'],
   }),
 ]

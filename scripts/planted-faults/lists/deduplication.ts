@@ -44,14 +44,14 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'deduplication/records-the-id-of-a-refused-publish',
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: "if (admittance !== 'taken') this.#deduplication.refused()",
     faulty: "if (admittance !== 'taken') this.#deduplication.note()",
     test: 'packages/broker/src/queues/deduplication/retry.test.ts',
   },
   {
     name: 'deduplication/confirms-a-duplicate-before-the-original-is-synced',
-    file: 'packages/broker/src/queues/local/local-publisher.ts',
+    file: 'packages/broker/src/queues/leader/local-publisher.ts',
     original: 'if (persistent && queue.isDurable && appendedSequence > durableSequence) last = appendedSequence',
     faulty: '',
     test: 'packages/broker/src/queues/deduplication/deduplication.test.ts',

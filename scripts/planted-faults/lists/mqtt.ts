@@ -90,7 +90,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mqtt/skips-the-clean-sessions-of-an-unreachable-node',
     rules: ['RESEND-5'],
-    file: 'packages/broker/src/queues/resend/resend-buffer.ts',
+    file: 'packages/broker/src/queues/remote/resend/resend-buffer.ts',
     original: 'if (this.#target !== undefined) {\n      this.#stopWaiting()',
     faulty:
       'if (this.#record.exclusiveOwner !== undefined) this.#settleAll(undefined)\n    if (this.#target !== undefined) {\n      this.#stopWaiting()',

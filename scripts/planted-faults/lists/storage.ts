@@ -96,7 +96,7 @@ export const STORAGE_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'storage/reuses-memory-that-a-lane-still-sends',
-    file: 'packages/broker/src/queues/wire/batch-writer.ts',
+    file: 'packages/broker/src/queues/records/wire/batch-writer.ts',
     original: '      buffers.unpin(content)\n    }\n',
     faulty: '    }\n    buffers.unpin(content)\n',
     test: 'packages/amqp/src/channel/delivering/large-messages.test.ts',

@@ -56,21 +56,21 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'transactional/queue-takes-a-repetition',
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: "if (this.#sequences.isDuplicate(message)) return 'duplicate'",
     faulty: '',
     test: SIMULATION,
   },
   {
     name: 'transactional/delivers-an-unsafe-message',
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: 'this.#sequences.note()\n    this.#dependencies.withholdUntilSafe(this.#queue.record.uid)',
     faulty: 'this.#sequences.note()',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
   },
   {
     name: 'transactional/decision-overtakes-a-prepared-commit',
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: 'this.#isContraryToReserved(decision)',
     faulty: 'false',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -320,7 +320,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       'DECIDE-5',
     ],
   }),
-  ...faultsIn('commits', 'packages/broker/src/queues/local/commit-queue.ts', ACKNOWLEDGEMENT_TEST, {
+  ...faultsIn('commits', 'packages/broker/src/queues/leader/commit-queue.ts', ACKNOWLEDGEMENT_TEST, {
     'acknowledges-a-message-of-an-unfinished-part': [' || this.isConcealed(index)', '', 'PART-5'],
   }),
   ...faultsIn('commits', `${COMMITS}/commit-server.ts`, `${COMMITS}/commit-server.test.ts`, {

@@ -2,7 +2,7 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { connect } from '../../../amqp10/test-support/connect.ts'
-import { OPEN_QUEUE_BYTES } from '../../../broker/src/queues/local/local-queues.ts'
+import { OPEN_QUEUE_BYTES } from '../../../broker/src/queues/leader/local-queues.ts'
 import { StompClient } from '../../../stomp/test-support/stomp-client.ts'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare, queueDeclare } from '../../test-support/test-client.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NOTES } from '../../../broker/src/queues/notes/note-kinds.ts'
+import { NOTES } from '../../../broker/src/queues/records/notes/note-kinds.ts'
 import { FakeNotes } from '../../../broker/test-support/queue-fakes.ts'
 import { ReleasedMessages } from './released-messages.ts'
 

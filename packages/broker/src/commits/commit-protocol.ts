@@ -2,8 +2,8 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Cause, LogIndex, QueueUid, Timers } from '@warren/kernel'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
-import type { Demand } from '../queues/local/admission.ts'
-import type { StagedRange } from '../queues/local/expiry/deletion-check.ts'
+import type { Demand } from '../queues/leader/admission.ts'
+import type { StagedRange } from '../queues/leader/expiry/deletion-check.ts'
 import type { Obstacle, Removals } from './commit.ts'
 
 /** The client's node repeats a commit for this long, which covers the failure detection and a failover. */

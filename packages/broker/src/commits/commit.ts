@@ -4,8 +4,8 @@ import { type Cause, type LogIndex, MessageRef, type QueueUid } from '@warren/ke
 import { admittanceOf, isRefusal, isTransactionQueue, type QueueRecord, readTransactionHeaders } from '@warren/model'
 import type { FlowGate } from '../flow-gate.ts'
 import type { GroupSettlement } from '../groups/group-messages.ts'
-import type { Demand } from '../queues/local/admission.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { QueueHandle } from '../queues/directory/message-dispatcher.ts'
+import type { Demand } from '../queues/leader/admission.ts'
 import { headerLookup } from '../transactional-exchange/transaction-messages.ts'
 
 export interface CommitPublish {

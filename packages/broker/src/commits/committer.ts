@@ -28,10 +28,10 @@ import {
 } from '@warren/model'
 import { type ConfirmParts, type PartFailure, SinglePublish, SplitPublish } from '../confirm-parts.ts'
 import type { LimitOwner, LimitTable } from '../limits/limit-table.ts'
+import type { QueueHandle } from '../queues/directory/message-dispatcher.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
-import type { AdmittedDemand, Demand } from '../queues/local/admission.ts'
-import { CommitQueue } from '../queues/local/commit-queue.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { AdmittedDemand, Demand } from '../queues/leader/admission.ts'
+import { CommitQueue } from '../queues/leader/commit-queue.ts'
 import { publishDelayed } from '../routing/delayed-publish.ts'
 import { AcknowledgementCommit } from './acknowledgement-commit.ts'
 import {

@@ -25,8 +25,8 @@ import {
   TRANSACTION_OUTCOME,
 } from '@warren/model'
 import { type PartFailure, SinglePublish } from '../confirm-parts.ts'
-import type { Demand } from '../queues/local/admission.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { QueueHandle } from '../queues/directory/message-dispatcher.ts'
+import type { Demand } from '../queues/leader/admission.ts'
 import { decisionEntry, entryMessage, stagedEntry } from '../transactional-exchange/staged-message.ts'
 import { headerLookup, TRANSACTIONAL_COST } from '../transactional-exchange/transaction-messages.ts'
 import {

@@ -23,7 +23,7 @@ import {
 } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { Account, CacheHolder } from '../memory/account.ts'
-import type { QueueHandle } from '../queues/message-dispatcher.ts'
+import type { QueueHandle } from '../queues/directory/message-dispatcher.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'
 

@@ -9,8 +9,8 @@ import { type LogIndex, type QueueUid, type Scheduler, SLICE_UNITS } from '@warr
 import { addressedQueueUids, type QueueRecord } from '@warren/model'
 import { keysOf } from '../dead-letters/dead-letter.ts'
 import { forwardedFrom } from '../publishing/forwarded-message.ts'
-import type { PeekedMessage } from '../queues/local/browsing/message-peek.ts'
-import type { LocalHandle } from '../queues/local/local-handle.ts'
+import type { PeekedMessage } from '../queues/leader/browsing/message-peek.ts'
+import type { LocalHandle } from '../queues/leader/local-handle.ts'
 
 /** About half a millisecond of work. */
 const INDEXED_PER_SLICE = 128

@@ -13,7 +13,7 @@ import type { QueueUid } from '@warren/kernel'
 import { isBelowMinimum, type QueueRecord, SCHEDULE_QUEUE, supportsCapability } from '@warren/model'
 import type { PartFailure } from '../confirm-parts.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
-import type { LocalHandle } from '../queues/local/local-handle.ts'
+import type { LocalHandle } from '../queues/leader/local-handle.ts'
 import { ScheduleIndex } from './schedule-index.ts'
 
 const RETRY_MS = 200

@@ -1,7 +1,7 @@
 import type { QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import type { ConsumerFacts, QueueStatistics } from '../queue-operations.ts'
-import { IDLE_STATISTICS } from '../queues/local/pump/queue-statistics.ts'
+import { IDLE_STATISTICS } from '../queues/leader/pump/queue-statistics.ts'
 import { QueueTrends } from './queue-trends.ts'
 
 const UID = 7 as QueueUid

@@ -12,8 +12,8 @@ import {
   transactionOrigin,
 } from '@warren/model'
 import { SinglePublish } from '../confirm-parts.ts'
-import type { Admittance, ReleaseDone, TransactionAdmission } from '../queues/local/admission.ts'
-import type { PeekedMessage } from '../queues/local/browsing/message-peek.ts'
+import type { Admittance, ReleaseDone, TransactionAdmission } from '../queues/leader/admission.ts'
+import type { PeekedMessage } from '../queues/leader/browsing/message-peek.ts'
 import { Checker } from './checker.ts'
 import { Releaser, type TransactionCounts } from './releaser.ts'
 import { decisionEntry, entryMessage, isContinuation } from './staged-message.ts'

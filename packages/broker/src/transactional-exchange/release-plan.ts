@@ -1,7 +1,7 @@
 /** A plan fixes the targets and the sequences of some decided messages. It is stored as a note of the internal queue. */
 
 import type { LogIndex, QueueUid } from '@warren/kernel'
-import { NOTES, type Note } from '../queues/notes/note-kinds.ts'
+import { NOTES, type Note } from '../queues/records/notes/note-kinds.ts'
 import type { DecidedMessage } from './transaction-table.ts'
 
 export interface PlannedMessage extends DecidedMessage {

@@ -12,8 +12,8 @@
 
 import type { QueueUid } from '@warren/kernel'
 import { baseIndexOf, droppedQueueName, isBelowMinimum } from '@warren/model'
-import type { ReleaseDone } from '../queues/local/admission.ts'
-import { NOTES } from '../queues/notes/note-kinds.ts'
+import type { ReleaseDone } from '../queues/leader/admission.ts'
+import { NOTES } from '../queues/records/notes/note-kinds.ts'
 import { type PlannedMessage, ReleasePlan, restorePlan } from './release-plan.ts'
 import type { HeldMessage } from './staged-message.ts'
 import { ReleaseWriter, TargetFeed } from './target-feed.ts'

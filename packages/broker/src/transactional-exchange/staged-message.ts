@@ -20,7 +20,7 @@ import {
   TRANSACTION_OUTCOME,
   type TransactionOutcome,
 } from '@warren/model'
-import type { PeekedMessage } from '../queues/local/browsing/message-peek.ts'
+import type { PeekedMessage } from '../queues/leader/browsing/message-peek.ts'
 import { takeContent } from '../take-content.ts'
 import { withBuffer } from './with-buffer.ts'
 

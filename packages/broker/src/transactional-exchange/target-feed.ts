@@ -14,7 +14,7 @@ import { writeDeadLetter } from '../dead-letters/dead-letter.ts'
 import { forwardedFrom } from '../publishing/forwarded-message.ts'
 import { InternalPublisher, type Publication } from '../publishing/internal-publisher.ts'
 import { RewriteBuffer } from '../publishing/rewrite-buffer.ts'
-import type { PeekedMessage } from '../queues/local/browsing/message-peek.ts'
+import type { PeekedMessage } from '../queues/leader/browsing/message-peek.ts'
 import type { PlannedMessage } from './release-plan.ts'
 import { hiddenKeysOf, type TransactionMessages } from './transaction-messages.ts'
 

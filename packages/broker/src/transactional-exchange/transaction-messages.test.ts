@@ -2,7 +2,7 @@ import { COMMIT_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { PublishingNode } from '../../test-support/fake-nodes/publishing-node.ts'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
-import { NOTES } from '../queues/notes/note-kinds.ts'
+import { NOTES } from '../queues/records/notes/note-kinds.ts'
 import { Turn } from '../turn.ts'
 import { TRANSACTIONAL_COST, TransactionMessages } from './transaction-messages.ts'
 

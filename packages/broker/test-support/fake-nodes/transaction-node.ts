@@ -5,7 +5,7 @@ import { COMMIT_QUEUE, type QueueRecord, transactionSettings } from '@warren/mod
 import { fake } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import type { PeekedMessage } from '../../src/index.ts'
-import type { Admittance } from '../../src/queues/local/admission.ts'
+import type { Admittance } from '../../src/queues/leader/admission.ts'
 import { ExchangeTransactions } from '../../src/transactional-exchange/exchange-transactions.ts'
 import { TransactionMessages } from '../../src/transactional-exchange/transaction-messages.ts'
 import { Turn } from '../../src/turn.ts'

@@ -2,9 +2,9 @@
 import { copyBody, readU32, readU64 } from '@warren/codec'
 import { contentStartOf, EPOCH_INDEXES } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
-import * as mirror from '../../src/queues/wire/mirror-codec.ts'
-import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from '../../src/queues/wire/peer-codec.ts'
-import * as resend from '../../src/queues/wire/resend-codec.ts'
+import * as mirror from '../../src/queues/records/wire/mirror-codec.ts'
+import { BATCH_HEADER_BYTES, RECORD_HEADER_BYTES } from '../../src/queues/records/wire/peer-codec.ts'
+import * as resend from '../../src/queues/records/wire/resend-codec.ts'
 
 /** Greetings, notes and the records of remote consumers are omitted. */
 export function describeRecords(batch: Buffer): readonly string[] {

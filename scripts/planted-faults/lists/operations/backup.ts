@@ -16,7 +16,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'backup/misses-the-messages-of-a-former-leader',
-    file: 'packages/broker/src/queues/local/local-queue.ts',
+    file: 'packages/broker/src/queues/leader/local-queue.ts',
     original: 'this.#host.takeAll()',
     faulty: 'this.machine.takeAll()',
     test: SCRIPTED,
@@ -73,7 +73,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'backup/new-leader-trusts-an-unsafe-batch',
     rules: ['RESTORE-1'],
-    file: 'packages/broker/src/queues/notes/restore-notes.ts',
+    file: 'packages/broker/src/queues/records/notes/restore-notes.ts',
     original: 'count: Math.max(0, reached - first + 1)',
     faulty: 'count',
     test: SCRIPTED,
@@ -81,7 +81,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'backup/delivers-an-unsafe-batch',
     rules: ['RESTORE-4', 'DELIVERY-7'],
-    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    file: 'packages/broker/src/queues/leader/pump/delivery-notes.ts',
     original: 'reach.ceiling = Math.min(reach.ceiling, lastIndex)',
     faulty: 'return',
     test: SCRIPTED,
@@ -89,7 +89,7 @@ export const BACKUP_FAULTS: readonly PlantedFault[] = [
   {
     name: 'backup/forwards-an-unsafe-batch',
     rules: ['RESTORE-3', 'FORWARD-2'],
-    file: 'packages/broker/src/queues/resend/hand-on.ts',
+    file: 'packages/broker/src/queues/remote/resend/hand-on.ts',
     original: ' || isRestored(index)',
     faulty: '',
     test: SCRIPTED,

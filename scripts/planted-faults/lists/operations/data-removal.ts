@@ -5,7 +5,7 @@ const REMOVAL = 'packages/server/src/lifecycle/removal'
 const QUEUES = 'packages/broker/src/queues'
 const POWER_CUTS = 'packages/sim/src/sites/power-cuts.test.ts'
 const SOCKETS = 'packages/platform/src/sockets'
-const EXPIRY = `${QUEUES}/local/expiry`
+const EXPIRY = `${QUEUES}/leader/expiry`
 
 export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('data', `${REMOVAL}/surplus-nodes.ts`, 'packages/sim/src/members/surplus-nodes.test.ts', {

@@ -2,7 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const SIMULATION = 'test/sim/maintenance.test.ts'
-const QUEUES = 'packages/broker/src/queues/queue-maintenance.test.ts'
+const QUEUES = 'packages/broker/src/queues/directory/queue-maintenance.test.ts'
 const MODEL = 'packages/model/src/apply/queue-maintenance.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const ACTIONS = 'packages/operations/src/queues/queue-maintenance.ts'
@@ -24,7 +24,7 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
       '    leader: successor,\n    pausedAtMs: undefined,\n',
     ],
   }),
-  ...faultsIn('maintenance', 'packages/broker/src/queues/local/local-queue.ts', QUEUES, {
+  ...faultsIn('maintenance', 'packages/broker/src/queues/leader/local-queue.ts', QUEUES, {
     'opens-a-paused-queue-unpaused': [
       'this.machine.isPaused = record.pausedAtMs !== undefined\n    this.admission =',
       'this.admission =',
@@ -34,7 +34,7 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
     'delivers-while-paused': ['if (queue.isPaused) return true', '', 'QUEUE-13'],
     'answers-a-get-while-paused': ['queue.isHeld || this.#roster', 'this.#roster'],
   }),
-  ...faultsIn('maintenance', 'packages/broker/src/queues/peers/client/remote-consumer.ts', QUEUES, {
+  ...faultsIn('maintenance', 'packages/broker/src/queues/remote/peers/client/remote-consumer.ts', QUEUES, {
     'delivers-the-stash-while-paused': ['!this.#isPaused && ', ''],
   }),
   ...faultsIn('maintenance', 'packages/broker/src/queues/mirror/mirror-leader.ts', QUEUES, {

@@ -7,7 +7,7 @@ const TIMES_TEST = `${STREAMS}/log/chunk-times.test.ts`
 const PEERS = 'packages/cluster/src/peers'
 
 export const UNLIKE_NODE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('clocks', `${QUEUES}/peers/lane-clock.ts`, `${QUEUES}/mirror/mirroring.test.ts`, {
+  ...faultsIn('clocks', `${QUEUES}/remote/peers/lane-clock.ts`, `${QUEUES}/mirror/mirroring.test.ts`, {
     'measures-the-offset-once': ['this.#sentRound === this.#turn.round', 'this.#sentRound >= 0', 'CLOCK-2'],
   }),
   ...faultsIn('clocks', `${QUEUES}/deduplication/deduplication.ts`, `${QUEUES}/deduplication/deduplication.test.ts`, {

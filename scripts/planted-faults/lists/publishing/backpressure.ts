@@ -8,7 +8,7 @@ const NODE = 'packages/session/src/node'
 const REPLIES_TEST = `${NODE}/replies/large-replies.test.ts`
 
 export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn(AREA, `${QUEUES}/message-dispatcher.ts`, TEST, {
+  ...faultsIn(AREA, `${QUEUES}/directory/message-dispatcher.ts`, TEST, {
     'passed-gate-is-free': [
       'if (hasOneGate) this.transit.charge(gate, vhost, bytes)',
       'if (hasOneGate) void 0',
@@ -16,7 +16,7 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     ],
     'copies-for-each-queue': ['isShared ? { slab: undefined } : undefined', 'undefined', 'RESEND-9'],
   }),
-  ...faultsIn(AREA, `${QUEUES}/resend/resend-buffer.ts`, TEST, {
+  ...faultsIn(AREA, `${QUEUES}/remote/resend/resend-buffer.ts`, TEST, {
     'full-buffers-drop': [
       '    // The queue of the clean sessions is never dormant.\n',
       '    if (this.#resendBuffers.isFullFor(this.#vhostPart)) return this.#refuse(tracker, seqNo)\n',
@@ -24,7 +24,7 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     ],
     'fan-out-ignores-the-leader': ['client.bytesSinceStop += found.recordBytes', 'void 0', 'RESEND-10'],
   }),
-  ...faultsIn(AREA, `${QUEUES}/peers/peer-connection.ts`, TEST, {
+  ...faultsIn(AREA, `${QUEUES}/remote/peers/peer-connection.ts`, TEST, {
     'fan-out-never-resumes': ['kind === KIND_FLOW && !this.client.isStoppedByPeer', 'false', 'RESEND-10'],
   }),
   ...faultsIn(AREA, 'packages/broker/src/publishing/unsent-parts.ts', TEST, {

@@ -4,7 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const AREA = 'runs'
 const TEST = 'test/sim/runs.test.ts'
 const SCRIPTED = 'packages/amqp/src/channel/publishing/runs.test.ts'
-const LOCAL = 'packages/broker/src/queues/local'
+const LOCAL = 'packages/broker/src/queues/leader'
 const PUBLISHING = 'packages/session/src/publishing'
 
 export const RUN_FAULTS: readonly PlantedFault[] = [

@@ -2,7 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
-const LOCAL = `${QUEUES}/local`
+const LOCAL = `${QUEUES}/leader`
 const SCRIPTED = `${LOCAL}/dormant/dormant-queues.test.ts`
 const DIFFERENTIAL = `${LOCAL}/dormant/dormancy-differential.test.ts`
 const MEMORY = 'packages/amqp/src/connection/open-queue-memory.test.ts'
@@ -44,7 +44,12 @@ export const DORMANT_FAULTS: readonly PlantedFault[] = [
     'no-queue-sleeps-early': ['return queue.bytes + replica.bytes > queue.limitBytes / 2', 'return false', 'OPENING-1'],
     'consumers-take-the-whole-share': ["purpose === 'consume' ?", 'false ?', 'OPENING-2'],
   }),
-  ...faultsIn('dormant', `${LOCAL}/dormant/open-queue-memory.ts`, 'packages/broker/src/queues/peer-memory.test.ts', {
-    'consumers-ignore-the-replicas': [' ?? replicaRefusal', '', 'OPENING-6'],
-  }),
+  ...faultsIn(
+    'dormant',
+    `${LOCAL}/dormant/open-queue-memory.ts`,
+    'packages/broker/src/queues/remote/peer-memory.test.ts',
+    {
+      'consumers-ignore-the-replicas': [' ?? replicaRefusal', '', 'OPENING-6'],
+    },
+  ),
 ]

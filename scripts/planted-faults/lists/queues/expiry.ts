@@ -2,9 +2,9 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const BROKER = 'packages/broker/src'
-const EXPIRY = `${BROKER}/queues/local/expiry/lossless-expiry.ts`
-const CHECK = `${BROKER}/queues/local/expiry/deletion-check.ts`
-const SCRIPTED = `${BROKER}/queues/local/expiry/lossless-expiry.test.ts`
+const EXPIRY = `${BROKER}/queues/leader/expiry/lossless-expiry.ts`
+const CHECK = `${BROKER}/queues/leader/expiry/deletion-check.ts`
+const SCRIPTED = `${BROKER}/queues/leader/expiry/lossless-expiry.test.ts`
 const AWAITED = 'packages/amqp/src/channel/publishing/awaited-queues.test.ts'
 const SIMULATION = 'test/sim/expiry.test.ts'
 
@@ -14,7 +14,7 @@ export const EXPIRY_FAULTS: readonly PlantedFault[] = [
     'a-queue-expires-with-its-backlog': ['if (backlogCount > 0)', 'if (backlogCount > 1)', 'EXPIRY-1'],
     'an-expiring-queue-confirms-publishes': ["return this.#phase === 'proposed' ||", 'return', 'EXPIRY-2'],
   }),
-  ...faultsIn('expiry', `${BROKER}/queues/peers/server/produced-queues.ts`, SCRIPTED, {
+  ...faultsIn('expiry', `${BROKER}/queues/remote/peers/server/produced-queues.ts`, SCRIPTED, {
     'a-restarted-leader-confirms-a-late-publish': ['(flags & PRODUCE_NEEDS_QUEUE) !== 0', 'false', 'EXPIRY-3'],
   }),
   ...faultsIn('expiry', `${BROKER}/dead-letters/dead-letter-writer.ts`, SCRIPTED, {

@@ -4,7 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const QUEUES = 'packages/broker/src/queues'
 const RANGES_TEST = 'packages/model/src/history/index-ranges.test.ts'
 const REUSE_TEST = `${QUEUES}/mirror/replica-parts/reused-indexes.test.ts`
-const RESERVATIONS_TEST = `${QUEUES}/local/indexes/index-reservations.test.ts`
+const RESERVATIONS_TEST = `${QUEUES}/leader/indexes/index-reservations.test.ts`
 
 export const INDEX_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('indexes', 'packages/model/src/history/index-ranges.ts', RANGES_TEST, {
@@ -20,7 +20,7 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('indexes', 'packages/model/src/history/common-epoch.ts', RANGES_TEST, {
     'shares-a-range-that-one-history-has-reserved': ['Math.min(endOfEpoch(one', 'Math.max(endOfEpoch(one', 'PLAN-3'],
   }),
-  ...faultsIn('indexes', `${QUEUES}/local/indexes/index-reservations.ts`, RESERVATIONS_TEST, {
+  ...faultsIn('indexes', `${QUEUES}/leader/indexes/index-reservations.ts`, RESERVATIONS_TEST, {
     'reserves-nothing': ['if (!shortage.isProposing) this.#propose(queue, shortage)', '', 'RESERVE-1'],
     'accepts-publishes-beyond-its-range': ['lastIndex >= refusedFrom', 'false', 'RESERVE-2'],
     'refuses-publishes-during-a-rescue': ['shortage.sinceIndex + GRACE', '0', 'RESERVE-3'],
@@ -28,8 +28,8 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn(
     'indexes',
-    `${QUEUES}/peers/server/producer-intake.ts`,
-    `${QUEUES}/peers/server/producer-intake.test.ts`,
+    `${QUEUES}/remote/peers/server/producer-intake.ts`,
+    `${QUEUES}/remote/peers/server/producer-intake.test.ts`,
     {
       'confirms-by-an-overflowed-last-index': ["fate === 'taken' && !isOfThatEpoch", 'false', 'FORWARD-5'],
     },

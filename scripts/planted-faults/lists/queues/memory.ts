@@ -41,7 +41,7 @@ export const MEMORY_FAULTS: readonly PlantedFault[] = [
     'stalled-subscribers-stop-readers': ['this.#pool.mayExceedReserve(this)', 'false', 'GUARD-10'],
     'idle-worker-waits-for-busy-ones': ['isIdle && this.#pool.hasIdleReserve', 'false', 'GUARD-7'],
   }),
-  ...faultsIn('memory', 'packages/broker/src/queues/peers/client/remote-consumer.ts', STOMP, {
+  ...faultsIn('memory', 'packages/broker/src/queues/remote/peers/client/remote-consumer.ts', STOMP, {
     'remote-queue-ignores-a-busy-worker': ['this.#sink.windowBytes?.(this.#lastBytes)', 'undefined', 'GUARD-7'],
     'closed-window-never-opens': ['this.#stash.length > 0 || this.#windowBytes === 0', 'this.#stash.length > 0'],
   }),

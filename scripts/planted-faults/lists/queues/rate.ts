@@ -2,10 +2,10 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const SIMULATION = 'test/sim/rate.test.ts'
-const QUEUES = 'packages/broker/src/queues/local/pump/rate-limit.test.ts'
+const QUEUES = 'packages/broker/src/queues/leader/pump/rate-limit.test.ts'
 
 export const RATE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('rate', 'packages/broker/src/queues/local/takeover/inherited-rate.ts', SIMULATION, {
+  ...faultsIn('rate', 'packages/broker/src/queues/leader/takeover/inherited-rate.ts', SIMULATION, {
     'a-new-leader-has-a-new-burst': ['if (epoch > 1)', 'if (epoch < 0)', 'RATE-3'],
   }),
   ...faultsIn('rate', 'packages/queue/src/dispatcher.ts', SIMULATION, {
@@ -14,7 +14,7 @@ export const RATE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('rate', 'packages/queue/src/dispatcher.ts', QUEUES, {
     'a-get-is-free': ['queue.rate?.take()', ''],
   }),
-  ...faultsIn('rate', 'packages/broker/src/queues/local/pump/queue-pump.ts', QUEUES, {
+  ...faultsIn('rate', 'packages/broker/src/queues/leader/pump/queue-pump.ts', QUEUES, {
     'sleep-refills-the-bucket': [' && !isRefilling', '', 'RATE-4'],
   }),
 ]

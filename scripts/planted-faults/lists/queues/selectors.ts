@@ -26,10 +26,10 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'priorities/next-leader-ignores-strict-priorities',
     rules: ['QUEUE-2'],
-    file: 'packages/broker/src/queues/local/inheritance.ts',
+    file: 'packages/broker/src/queues/leader/inheritance.ts',
     original: '(isStrict ? 0 : NORMAL_PRIORITY_MAX)',
     faulty: 'NORMAL_PRIORITY_MAX',
-    test: 'packages/broker/src/queues/local/inheritance.test.ts',
+    test: 'packages/broker/src/queues/leader/inheritance.test.ts',
   },
   {
     name: 'selectors/match-is-delivered-beyond-the-watermark',
@@ -37,7 +37,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     file: DISPATCH,
     original: "if (this.#isWithheld(consumer, index, ready.takenPriority)) return 'blocked'",
     faulty: '',
-    test: 'packages/broker/src/queues/local/selectors.test.ts',
+    test: 'packages/broker/src/queues/leader/selectors.test.ts',
   },
   {
     name: 'selectors/delivery-above-the-lowered-watermark-is-not-recorded',
@@ -45,7 +45,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     file: 'packages/queue/src/queue-machine.ts',
     original: 'if (index <= reach.lowest) return',
     faulty: 'if (index > 0) return',
-    test: 'packages/broker/src/queues/local/selectors.test.ts',
+    test: 'packages/broker/src/queues/leader/selectors.test.ts',
   },
   {
     name: 'selectors/takes-the-first-message-instead-of-the-match',
@@ -70,7 +70,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'selectors/subscription-stores-excluded-messages',
-    file: 'packages/broker/src/queues/local/admission.ts',
+    file: 'packages/broker/src/queues/leader/admission.ts',
     original: 'this.#filter !== undefined && !this.#filter.accepts(message)',
     faulty: 'false',
     test: FRAMES_TEST,

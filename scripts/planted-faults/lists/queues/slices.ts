@@ -4,7 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const MODEL = 'packages/model/src/state/slices/sliced-command.test.ts'
 const ENTRIES = 'packages/cluster/src/consensus/sliced-entries.test.ts'
 const QUEUES = 'packages/broker/src/queues'
-const SWEEPS = `${QUEUES}/queue-sweeps.test.ts`
+const SWEEPS = `${QUEUES}/directory/roles/queue-sweeps.test.ts`
 
 export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', 'packages/model/src/state/slices/sliced-command.ts', MODEL, {
@@ -16,10 +16,15 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
     'refuses-publishes-until-a-mirror-rejoins': [' + REJOIN_MS_MAX', '', 'MIRROR-8'],
   }),
-  ...faultsIn('slices', `${QUEUES}/own-leadership.ts`, `${QUEUES}/own-leadership.test.ts`, {
-    'continues-the-previous-epoch': [' && !awaitsEpoch', '', 'SLICED-4'],
-  }),
-  ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, SWEEPS, {
+  ...faultsIn(
+    'slices',
+    `${QUEUES}/directory/roles/own-leadership.ts`,
+    `${QUEUES}/directory/roles/own-leadership.test.ts`,
+    {
+      'continues-the-previous-epoch': [' && !awaitsEpoch', '', 'SLICED-4'],
+    },
+  ),
+  ...faultsIn('slices', `${QUEUES}/directory/roles/queue-roles.ts`, SWEEPS, {
     'serves-a-queue-before-its-update': ['this.#sweeps.catchUp(uid)', '', 'SWEEP-2'],
   }),
   ...faultsIn('slices', `${QUEUES}/mirror/overload/leader-rounds.ts`, SWEEPS, {
@@ -41,7 +46,7 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
       'a-slow-mirror-floods-the-metadata-log': ['this.#underWayCount += 1', '', 'SYNCLIMIT-1'],
     },
   ),
-  ...faultsIn('slices', `${QUEUES}/queue-roles.ts`, `${QUEUES}/resend/wake-windows.test.ts`, {
+  ...faultsIn('slices', `${QUEUES}/directory/roles/queue-roles.ts`, `${QUEUES}/remote/resend/wake-windows.test.ts`, {
     'a-policy-wakes-all-queues': ['wakes && dormant.visits.isFull', 'false', 'VISIT-4'],
   }),
 ]

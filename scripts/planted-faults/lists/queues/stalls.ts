@@ -16,18 +16,23 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'keeps-the-owner-of-a-replaced-queue': ['if (this.#isAbsent) this.#lost.add(connection)', '', 'ABSENCE-6'],
     'returns-with-a-revoked-consumer': ['this.#recheckPermissions()', '', 'ABSENCE-9'],
   }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/local/takeover/suspended-consumers.ts', CONSUMING, {
+  ...faultsIn('stalls', 'packages/broker/src/queues/leader/takeover/suspended-consumers.ts', CONSUMING, {
     'takes-a-broken-lane-for-a-departure': ["cause === 'lost' && member.running", 'false', 'SUSPENDED-1'],
     'admits-a-second-exclusive-consumer': ['return !this.#hasLeft(holder)', 'return false', 'SUSPENDED-2'],
   }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', PUBLISHING, {
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/publish-replay.ts', PUBLISHING, {
     'enqueues-a-copy-after-a-restart': ['hasRestarted ? firstUnsent : this.#next', 'this.#next', 'REPLAY-2'],
     'replays-to-a-queue-that-is-down': ['mayMemberReturn(metadata.current.member(nodeId))', 'false', 'REPLAY-3'],
   }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', 'packages/stomp/src/stalls.test.ts', {
-    'confirms-a-refused-repetition': ['this.#next >= this.#firstAccepted', 'true', 'REPLAY-4'],
-  }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/resend/waiting-publishes.ts', PUBLISHING, {
+  ...faultsIn(
+    'stalls',
+    'packages/broker/src/queues/remote/peers/publish-replay.ts',
+    'packages/stomp/src/stalls.test.ts',
+    {
+      'confirms-a-refused-repetition': ['this.#next >= this.#firstAccepted', 'true', 'REPLAY-4'],
+    },
+  ),
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/resend/waiting-publishes.ts', PUBLISHING, {
     'overtakes-a-waiting-publish': ['this.#backlogs.has(uid) && uid !== this.#sendingUid', 'false', 'WAITING-1'],
     'waits-without-a-limit': ['message.recordBytes + MESSAGE_BYTES <= freeBytes', 'true', 'WAITING-2'],
   }),

@@ -176,7 +176,7 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
   {
     name: 'standby-replica/releases-its-messages-as-strays',
     rules: ['STANDBYCOPY-4'],
-    file: 'packages/broker/src/queues/unclaimed-messages.ts',
+    file: 'packages/broker/src/queues/directory/roles/unclaimed-messages.ts',
     original: 'keepsCopy(record, nodeId)',
     faulty: '(keepsCopy(record, nodeId) && record.standby !== nodeId)',
     test: REPLICA_TEST,
@@ -192,7 +192,7 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
   {
     name: 'standby-replica/keeps-no-watermark-for-transient-messages',
     rules: ['QUEUEFEED-6'],
-    file: 'packages/broker/src/queues/local/pump/delivery-notes.ts',
+    file: 'packages/broker/src/queues/leader/pump/delivery-notes.ts',
     original:
       'if (this.#queue.record.standby !== undefined && this.#queue.standby.copiesAll) return true // QUEUEFEED-6',
     faulty: '',
@@ -201,7 +201,7 @@ export const STANDBY_REPLICA_FAULTS: readonly PlantedFault[] = [
   {
     name: 'standby-replica/forgets-the-received-index',
     rules: ['RECEIVED-2'],
-    file: 'packages/broker/src/queues/notes/standby-notes.ts',
+    file: 'packages/broker/src/queues/records/notes/standby-notes.ts',
     original: 'messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.siteChange, text)',
     faulty: '',
     test: SITE_TEST,

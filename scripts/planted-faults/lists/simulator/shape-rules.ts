@@ -1,7 +1,7 @@
 /** Faults that prove that the rules of shapes and causes can fail. None of them loses a confirmed message of a queue. */
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
-const RESEND_BUFFER = 'broker/src/queues/resend/resend-buffer.ts'
+const RESEND_BUFFER = 'broker/src/queues/remote/resend/resend-buffer.ts'
 const BEFORE_BUFFERING = '    // The queue of the clean sessions is never dormant.\n'
 
 function inFile(
@@ -32,7 +32,7 @@ export const SHAPE_RULE_FAULTS: readonly PlantedFault[] = [
     { 'drops-without-a-cause': whenFull('tracker?.partDone(seqNo)', 'SIM-SHAPE-2') },
     'test/sim/shapes.test.ts',
   ),
-  ...inFile('broker/src/queues/local/local-publisher.ts', {
+  ...inFile('broker/src/queues/leader/local-publisher.ts', {
     'nacks-in-a-disk-pause': [" && this.#metadata.ownDisk.diskStall === 'hang'", '', 'SIM-SHAPE-1'],
   }),
   ...inFile('mqtt-state/src/delivery/retained-snapshots.ts', {

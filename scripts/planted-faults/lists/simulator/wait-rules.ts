@@ -13,13 +13,13 @@ export const WAIT_RULE_FAULTS: readonly PlantedFault[] = [
   ...inFile('session/src/connection-driver.ts', {
     'counts-a-closed-connection': ['this.client.leaveLimits()', '', 'FINISH-4'],
   }),
-  ...inFile('broker/src/queues/resend/waiting-publishes.ts', {
+  ...inFile('broker/src/queues/remote/resend/waiting-publishes.ts', {
     'drops-a-mandatory-message': ['pendingReturn.queueCount === 0', 'false', 'WAITING-4'],
   }),
-  ...inFile('broker/src/queues/local/takeover/suspended-consumers.ts', {
+  ...inFile('broker/src/queues/leader/takeover/suspended-consumers.ts', {
     'waits-for-a-client-that-has-left': ['else departed.push(next)', '', 'SUSPENDED-4'],
   }),
-  ...inFile('broker/src/queues/local/expiry/lossless-expiry.ts', {
+  ...inFile('broker/src/queues/leader/expiry/lossless-expiry.ts', {
     'withholds-an-expired-batch': ['this.#hasBatch = true', '', 'EXPIRY-9'],
   }),
   ...inFile('broker/src/dead-letters/return-route.ts', {

@@ -83,7 +83,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   alsoIn('changed', 'mirror/confirms-without-the-sync-set'),
   alsoIn('zones', 'mirror/confirms-without-the-sync-set'),
   alsoIn('salvage', 'stream/commits-without-the-replicas'),
-  ...onlyIn('members', 'packages/broker/src/queues/local/inheritance.ts', {
+  ...onlyIn('members', 'packages/broker/src/queues/leader/inheritance.ts', {
     'new-leader-drops-the-backlog': [
       'machine.inherit(from.messages, from.lastIndex, take)',
       'machine.skipTo(from.lastIndex)',
@@ -129,7 +129,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('once', 'packages/broker/src/queues/deduplication/deduplication.ts', {
     'stores-a-known-id-again': ['!isExempt && this.#takers.some((taker) => this.#isRemembered(taker, id))', 'false'],
   }),
-  ...onlyIn('damaged', 'packages/broker/src/queues/damage-handler.ts', {
+  ...onlyIn('damaged', 'packages/broker/src/queues/directory/roles/damage-handler.ts', {
     'loss-is-not-reported': [
       'queue.note(...lostNote({ first, count, node, file, offset, foundMs: clock.wallMs() }))',
       '',
@@ -142,11 +142,11 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('stalls', 'packages/session/src/consuming/consumers.ts', {
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
   }),
-  ...onlyIn('stalls', 'packages/broker/src/queues/peers/publish-replay.ts', {
+  ...onlyIn('stalls', 'packages/broker/src/queues/remote/peers/publish-replay.ts', {
     'loses-the-publishes-in-transit': ["this.#wait?.end('fulfilled')", 'this.drop()', 'REPLAY-1'],
     'enqueues-a-replayed-publish-again': ['return this.#next < this.#firstNew', 'return false', 'REPLAY-2'],
   }),
-  ...onlyIn('carried', 'packages/broker/src/queues/message-dispatcher.ts', {
+  ...onlyIn('carried', 'packages/broker/src/queues/directory/message-dispatcher.ts', {
     'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],
   }),
   ...onlyIn('combined', 'packages/session/src/publishing/special-message.ts', {

@@ -31,7 +31,7 @@ export const STANDBY_DAMAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('streams/src/standby/replica-verification.ts', NODES_TEST, {
     'stream-awaits-no-repair': ['repair.isLost(damage)', 'true', 'COPYCHECK-4'],
   }),
-  ...faultsOf('broker/src/queues/damage-handler.ts', QUEUES_TEST, {
+  ...faultsOf('broker/src/queues/directory/roles/damage-handler.ts', QUEUES_TEST, {
     'asks-for-a-session-every-second': ["if (occasion !== 'found') return", '', 'REPAIR-5'],
     'trusts-the-damaged-record': ["unknown.size > 0 ? 'all' : uids", 'uids', 'REPAIR-6'],
   }),

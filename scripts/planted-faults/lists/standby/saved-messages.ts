@@ -29,7 +29,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'loses-a-prepared-commit': ["role === 'oldSite' && lost !== undefined", 'false'],
     'saves-a-decision-without-its-messages': ['savesAny && isSavedWhole(found)', 'false'],
   }),
-  ...faultsIn('saved', 'packages/broker/src/queues/notes/standby-notes.ts', SAVE_TEST, {
+  ...faultsIn('saved', 'packages/broker/src/queues/records/notes/standby-notes.ts', SAVE_TEST, {
     'standby-keeps-the-index-of-a-fork': ['if (index < from) return', 'if (true) return', 'RECEIVED-1'],
   }),
   ...faultsIn('saved', `${SALVAGE}/copies/saved-copy.ts`, COPIES_TEST, {
@@ -67,7 +67,7 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('saved', 'packages/mqtt-state/src/leader/retained-index.ts', NODES_TEST, {
     'old-retained-message-replaces-a-newer-one': ['if (isRepublished && ', 'if (false && ', 'RETAINED-4'],
   }),
-  ...faultsIn('kept', 'packages/broker/src/queues/notes/standby-notes.ts', LIMITS_TEST, {
+  ...faultsIn('kept', 'packages/broker/src/queues/records/notes/standby-notes.ts', LIMITS_TEST, {
     'promoted-queue-drops-its-head': ['!change.isPlanned && hasLengthLimit(settings)', 'false', 'RECEIVED-3'],
   }),
   ...faultsIn('kept', 'packages/queue/src/lifecycle/exempt-messages.ts', LIMITS_TEST, {

@@ -8,7 +8,7 @@
 import { readContentHeader } from '@warren/codec'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
-import { NOTES } from '../notes/note-kinds.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
 import {
   FOR_EVER,
   idNotes,

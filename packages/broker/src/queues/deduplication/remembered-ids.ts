@@ -18,7 +18,7 @@ import { type Log, type LogIndex, NumberRing, type VhostName } from '@warren/ker
 import type { Account } from '../../memory/account.ts'
 import type { Lease } from '../../memory/lease.ts'
 import { VhostLeases } from '../../memory/vhost-leases.ts'
-import { NOTES, type Note } from '../notes/note-kinds.ts'
+import { NOTES, type Note } from '../records/notes/note-kinds.ts'
 
 /** Each id takes about 400 bytes of memory, plus twice its length. */
 const IDS_MAX = 1_000_000

@@ -1,7 +1,7 @@
 import { IndexRuns } from '@warren/queue'
 import { expect, test } from 'vitest'
-import type { Note } from '../notes/note-kinds.ts'
-import type { QueueNotes } from '../notes/queue-notes.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
+import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import { WithheldIds } from './withheld-ids.ts'
 
 const PRESENT: Note = ['id 0 ', '+1 - a']

@@ -8,8 +8,8 @@
  */
 
 import type { IndexRuns } from '@warren/queue'
-import type { Note } from '../notes/note-kinds.ts'
-import type { QueueNotes } from '../notes/queue-notes.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
+import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import { idOfNote, type RememberedId } from './remembered-ids.ts'
 
 /** Shared by all replicas that withhold nothing. */

@@ -7,10 +7,10 @@ import type { LimitTable } from '../../limits/limit-table.ts'
 import type { Account } from '../../memory/account.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn } from '../../turn.ts'
-import type { TransactionAdmission } from '../local/admission.ts'
-import type { WatchEndings } from '../local/pump/machine-host.ts'
-import type { CommitService } from '../peers/server/peer-server.ts'
-import type { StreamPlugin, StreamPluginHost } from '../stream-plugin.ts'
+import type { TransactionAdmission } from '../leader/admission.ts'
+import type { WatchEndings } from '../leader/pump/machine-host.ts'
+import type { CommitService } from '../remote/peers/server/peer-server.ts'
+import type { StreamPlugin, StreamPluginHost } from './stream-plugin.ts'
 
 export interface QueueDirectoryOptions {
   readonly nodeId: NodeId

@@ -14,13 +14,13 @@ import { A, applyTo, B, metadataWithQueue, recordWith } from '../../../test-supp
 import { NodeMemory } from '../../memory/node-memory.ts'
 import { Turn } from '../../turn.ts'
 import { IdBudget } from '../deduplication/remembered-ids.ts'
-import { MirrorRegistry } from '../mirror-registry.ts'
-import type { CommitService } from '../peers/server/peer-server.ts'
-import { QueueRoles } from '../queue-roles.ts'
-import { ResendBuffers } from '../resend/resend-buffers.ts'
-import { NO_STREAMS } from '../stream-plugin.ts'
-import { UnclaimedMessages } from '../unclaimed-messages.ts'
+import type { CommitService } from '../remote/peers/server/peer-server.ts'
+import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import { QueueDirectory } from './queue-directory.ts'
+import { MirrorRegistry } from './roles/mirror-registry.ts'
+import { QueueRoles } from './roles/queue-roles.ts'
+import { UnclaimedMessages } from './roles/unclaimed-messages.ts'
+import { NO_STREAMS } from './stream-plugin.ts'
 
 const [FUTURE_UID, DELETED_UID] = [900, 1] as [QueueUid, QueueUid]
 const INDEX = 4 as LogIndex

@@ -7,7 +7,12 @@ import type { LogIndex, Position } from '@warren/kernel'
 import { needsMajority, type QueueRecord } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { MIRROR_FILL, type MirrorHeader, writeMirrorMessage, writeMirrorSliceEnd } from '../wire/mirror-codec.ts'
+import {
+  MIRROR_FILL,
+  type MirrorHeader,
+  writeMirrorMessage,
+  writeMirrorSliceEnd,
+} from '../records/wire/mirror-codec.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
 import type { CatchUpWindow, WindowUser } from './slow-peers/catch-up-window.ts'
 

@@ -3,7 +3,7 @@ import { IndexRuns, ProducerTable } from '@warren/queue'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { RecordedLane, trackerOf, type WireRecord } from '../../../test-support/wire-records.ts'
-import * as wire from '../wire/mirror-codec.ts'
+import * as wire from '../records/wire/mirror-codec.ts'
 import { MirrorLeader } from './mirror-leader.ts'
 import { SlowPeers } from './slow-peers/slow-peers.ts'
 

@@ -3,9 +3,9 @@ import type { Clock, Epoch, LogIndex, NodeId, Position, QueueUid, Timers } from 
 import type { Command, QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { Note } from '../notes/note-kinds.ts'
-import type { QueueNotes } from '../notes/queue-notes.ts'
-import type { BatchWriter } from '../wire/batch-writer.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
+import type { QueueNotes } from '../records/notes/queue-notes.ts'
+import type { BatchWriter } from '../records/wire/batch-writer.ts'
 import type { SlowPeers } from './slow-peers/slow-peers.ts'
 
 /** An open lane to a mirror's node. */

@@ -7,7 +7,7 @@
  */
 import type { Epoch, NodeId, QueueUid } from '@warren/kernel'
 import { awaitsRelease, type Command, type Metadata, type QueueRecord } from '@warren/model'
-import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
+import { KIND_MIRROR_LEAVE, KIND_MIRROR_MAY_LEAVE, writeMirrorNumbers } from '../records/wire/mirror-codec.ts'
 import type { MirrorLane } from './mirrored-queue.ts'
 
 interface PartedReplicasOptions {

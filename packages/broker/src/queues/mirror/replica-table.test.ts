@@ -17,9 +17,9 @@ import {
   u64,
 } from '../../../test-support/wire-records.ts'
 import { Turn } from '../../turn.ts'
-import { MirrorRegistry } from '../mirror-registry.ts'
-import { NOTES } from '../notes/note-kinds.ts'
-import * as wire from '../wire/mirror-codec.ts'
+import { MirrorRegistry } from '../directory/roles/mirror-registry.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
+import * as wire from '../records/wire/mirror-codec.ts'
 import { OPEN_REPLICA_BYTES } from './replica-table.ts'
 
 const QUEUE = recordWith({ epoch: 2, mirrors: [B], syncSet: [A, B] })

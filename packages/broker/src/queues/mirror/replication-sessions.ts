@@ -9,8 +9,8 @@
 import { assert, type LogIndex, type NodeId, present } from '@warren/kernel'
 import { type MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import { sureNote } from '../deduplication/remembered-ids.ts'
-import { NOTES, type Note } from '../notes/note-kinds.ts'
-import { RequeueNoteTransfer } from '../notes/requeue-note-transfer.ts'
+import { NOTES, type Note } from '../records/notes/note-kinds.ts'
+import { RequeueNoteTransfer } from '../records/notes/requeue-note-transfer.ts'
 import {
   KIND_MIRROR_SETTLE,
   KIND_MIRROR_SLEEP,
@@ -23,7 +23,7 @@ import {
   writeMirrorRequeues,
   writeMirrorRuns,
   writeNumberedMessage,
-} from '../wire/mirror-codec.ts'
+} from '../records/wire/mirror-codec.ts'
 import { REFERENCED_BYTES_MAX } from './message-references.ts'
 import { fillSlice, PacedFill } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'

@@ -5,7 +5,7 @@ import { type NodeId, present, type QueueName } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
-import { returnsNote } from '../notes/return-notes.ts'
+import { returnsNote } from '../records/notes/return-notes.ts'
 
 const TEXTS = Array.from({ length: 12 }, (_, i) => `m${i}`)
 const DELAY_MS = 60_000

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { A } from '../../../test-support/queue-fakes.ts'
 import { RECORD_BYTES, StandbyMember } from '../../../test-support/standby-member.ts'
 import { ranges } from '../../../test-support/wire-records.ts'
-import { NOTES } from '../notes/note-kinds.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
 
 test('only stored messages are withheld, until their round is released (DEFER-1, DEFER-3)', () => {
   const member = StandbyMember.with(1, 2, 4, 5)

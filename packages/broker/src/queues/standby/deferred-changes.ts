@@ -17,8 +17,8 @@ import type { MessageLog } from '@warren/storage'
 import type { Mark } from '../../standby/standby-source.ts'
 import type { Turn } from '../../turn.ts'
 import type { Replica } from '../mirror/replica.ts'
-import { announcesMessages, asWritten } from '../notes/commit-notes.ts'
-import type { Note } from '../notes/note-kinds.ts'
+import { announcesMessages, asWritten } from '../records/notes/commit-notes.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
 import type { StandbyCopy } from './standby-copy.ts'
 
 /** The next mark can release the older one, and the mark after it the newer one. */

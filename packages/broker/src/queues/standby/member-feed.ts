@@ -21,9 +21,14 @@ import type { Mark } from '../../standby/standby-source.ts'
 import type { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { Turn, TurnMember } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
-import type { Note } from '../notes/note-kinds.ts'
-import { KIND_MIRROR_SETTLE, writeMirrorMessage, writeMirrorNote, writeMirrorRuns } from '../wire/mirror-codec.ts'
-import { type MarkAnswer, NO_ROUND, writeMark } from '../wire/standby-codec.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
+import {
+  KIND_MIRROR_SETTLE,
+  writeMirrorMessage,
+  writeMirrorNote,
+  writeMirrorRuns,
+} from '../records/wire/mirror-codec.ts'
+import { type MarkAnswer, NO_ROUND, writeMark } from '../records/wire/standby-codec.ts'
 import { CatchUp, type CatchUpHost, type CopiedQueue } from './catch-up.ts'
 
 /** Half of a lane's window (QUEUEFEED-4). It allows 40 MB/s if a round trip and the standby's sync take 100 ms. */

@@ -13,9 +13,9 @@ import { begunIndex, isStandbyOf, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
-import type { Note } from '../notes/note-kinds.ts'
-import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../wire/mirror-codec.ts'
-import { clockLeadMs, type SentMark, writeMarkAnswer } from '../wire/standby-codec.ts'
+import type { Note } from '../records/notes/note-kinds.ts'
+import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../records/wire/mirror-codec.ts'
+import { clockLeadMs, type SentMark, writeMarkAnswer } from '../records/wire/standby-codec.ts'
 
 /** The lowest of this many samples is taken as the difference of the clocks, because the others include a delay. */
 const CLOCK_SAMPLES = 16

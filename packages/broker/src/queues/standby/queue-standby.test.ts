@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { A, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane } from '../../../test-support/wire-records.ts'
 import { Turn } from '../../turn.ts'
-import { KIND_MIRROR_OPEN } from '../wire/mirror-codec.ts'
-import { NO_ROUND } from '../wire/standby-codec.ts'
+import { KIND_MIRROR_OPEN } from '../records/wire/mirror-codec.ts'
+import { NO_ROUND } from '../records/wire/standby-codec.ts'
 import { QueueStandby } from './queue-standby.ts'
 
 const QUEUE = recordWith({ standby: C })

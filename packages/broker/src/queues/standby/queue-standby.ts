@@ -8,15 +8,20 @@ import { isStream, type MetadataEvent, type QueueRecord, standbysOf } from '@war
 import type { LogVerification } from '@warren/storage'
 import type { StandbyStore } from '../../standby/standby-source.ts'
 import type { StandbySyncRate } from '../../standby/sync-rate.ts'
-import type { StandbyRecords } from '../peers/peer-connection.ts'
-import { KIND_MIRROR_HAVE, KIND_MIRROR_WAKE, MIRROR_HEADER_BYTES, readMirrorRuns } from '../wire/mirror-codec.ts'
+import {
+  KIND_MIRROR_HAVE,
+  KIND_MIRROR_WAKE,
+  MIRROR_HEADER_BYTES,
+  readMirrorRuns,
+} from '../records/wire/mirror-codec.ts'
 import {
   KIND_STANDBY_FETCH,
   KIND_STANDBY_MARK,
   KIND_STANDBY_MARKED,
   readMark,
   readMarkAnswer,
-} from '../wire/standby-codec.ts'
+} from '../records/wire/standby-codec.ts'
+import type { StandbyRecords } from '../remote/peers/peer-connection.ts'
 import { FetchClient } from './fetching/fetch-client.ts'
 import { FetchServer } from './fetching/fetch-server.ts'
 import { MessageRepair, type MessageRepairDependencies } from './fetching/message-repair.ts'

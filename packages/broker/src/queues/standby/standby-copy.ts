@@ -5,8 +5,8 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
 import type { Replica } from '../mirror/replica.ts'
-import { NOTES } from '../notes/note-kinds.ts'
-import { readReceived, receivedText } from '../notes/standby-notes.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
+import { readReceived, receivedText } from '../records/notes/standby-notes.ts'
 
 export class StandbyCopy {
   readonly uid: QueueUid

@@ -5,9 +5,9 @@ import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane } from '../../../test-support/wire-records.ts'
 import { Turn } from '../../turn.ts'
-import { NOTES } from '../notes/note-kinds.ts'
-import * as mirror from '../wire/mirror-codec.ts'
-import { KIND_STANDBY_MARK, readMark } from '../wire/standby-codec.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
+import * as mirror from '../records/wire/mirror-codec.ts'
+import { KIND_STANDBY_MARK, readMark } from '../records/wire/standby-codec.ts'
 import { StandbyFeeds } from './standby-feeds.ts'
 
 const QUEUE = recordWith({ standby: C, epoch: 3 })

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 import { STANDBY, StandbyCluster } from '../../../test-support/standby-cluster.ts'
-import { readReceived } from '../notes/standby-notes.ts'
+import { readReceived } from '../records/notes/standby-notes.ts'
 
 const AMPLE = { hasMemoryAlarm: false, hasDiskAlarm: false, spareDiskBytes: Number.POSITIVE_INFINITY }
 

@@ -16,12 +16,12 @@ import { isRestoreSource, isStandbyOf, isStream, type MetadataEvent, type QueueR
 import { readProducerNote } from '@warren/queue'
 import type { LogVerification, MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
-import { DORMANT_MESSAGES_MAX } from '../local/dormant-queue.ts'
+import { DORMANT_MESSAGES_MAX } from '../leader/dormant-queue.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
 import type { ReplicaTable } from '../mirror/replica-table.ts'
-import { NOTES, type Note } from '../notes/note-kinds.ts'
-import { inMirrorTime } from '../notes/return-notes.ts'
+import { NOTES, type Note } from '../records/notes/note-kinds.ts'
+import { inMirrorTime } from '../records/notes/return-notes.ts'
 import {
   KIND_MIRROR_HAVE,
   KIND_MIRROR_MESSAGE,
@@ -39,8 +39,8 @@ import {
   readMirrorRequeues,
   readMirrorSettle,
   writeMirrorRuns,
-} from '../wire/mirror-codec.ts'
-import type { SentMark } from '../wire/standby-codec.ts'
+} from '../records/wire/mirror-codec.ts'
+import type { SentMark } from '../records/wire/standby-codec.ts'
 import { DeferredChanges, type DeferredChangesHost } from './deferred-changes.ts'
 import { PrimaryPeer, type PrimaryPeerHost } from './primary-peer.ts'
 import { QueueVerification, type QueueVerificationHost } from './queue-verification.ts'

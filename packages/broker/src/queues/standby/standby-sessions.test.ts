@@ -4,9 +4,9 @@ import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { COPIED, StandbyMember } from '../../../test-support/standby-member.ts'
 import { ranges, record, u8, u32, u64 } from '../../../test-support/wire-records.ts'
-import { DORMANT_MESSAGES_MAX } from '../local/dormant-queue.ts'
-import { NOTES } from '../notes/note-kinds.ts'
-import * as mirror from '../wire/mirror-codec.ts'
+import { DORMANT_MESSAGES_MAX } from '../leader/dormant-queue.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
+import * as mirror from '../records/wire/mirror-codec.ts'
 
 const HEADER = [u64(COPIED.uid), u32(COPIED.epoch)]
 /** A sender at this applied index is behind the member, so it may still feed the queue (ANSWER-2). */

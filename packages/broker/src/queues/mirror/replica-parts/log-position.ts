@@ -18,8 +18,8 @@ import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
 import type { LogEnd, LogPosition } from '@warren/recovery'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
-import { NOTES } from '../../notes/note-kinds.ts'
-import type { QueueNotes } from '../../notes/queue-notes.ts'
+import { NOTES } from '../../records/notes/note-kinds.ts'
+import type { QueueNotes } from '../../records/notes/queue-notes.ts'
 
 /** A node that misses more restarts of all other nodes republishes messages that may have been consumed. */
 const RESTARTS_MAX = 8

@@ -5,8 +5,8 @@
  * their messages are logged. Until its settlement, a note may be the only record that a message was delivered.
  */
 import type { Epoch } from '@warren/kernel'
-import type { Note } from '../../notes/note-kinds.ts'
-import type { QueueNotes } from '../../notes/queue-notes.ts'
+import type { Note } from '../../records/notes/note-kinds.ts'
+import type { QueueNotes } from '../../records/notes/queue-notes.ts'
 
 export class ReceivedRequeues {
   readonly #notes: QueueNotes

@@ -8,9 +8,9 @@
 
 import type { Epoch } from '@warren/kernel'
 import { ProducerTable } from '@warren/queue'
-import type { Note } from '../../notes/note-kinds.ts'
-import { type QueueNotes, takeProducer } from '../../notes/queue-notes.ts'
-import type { MirrorOpen } from '../../wire/mirror-codec.ts'
+import type { Note } from '../../records/notes/note-kinds.ts'
+import { type QueueNotes, takeProducer } from '../../records/notes/queue-notes.ts'
+import type { MirrorOpen } from '../../records/wire/mirror-codec.ts'
 
 const NO_PRODUCER = 0
 const NO_EPOCH = 0

@@ -8,7 +8,7 @@ import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { begunIndex } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
-import type { Note } from '../../notes/note-kinds.ts'
+import type { Note } from '../../records/notes/note-kinds.ts'
 import {
   KIND_MIRROR_MESSAGE,
   KIND_MIRROR_REQUEUES,
@@ -18,8 +18,8 @@ import {
   readMirrorRequeues,
   readMirrorRuns,
   writeMirrorRuns,
-} from '../../wire/mirror-codec.ts'
-import { KIND_STANDBY_FETCH, KIND_STANDBY_FETCHED } from '../../wire/standby-codec.ts'
+} from '../../records/wire/mirror-codec.ts'
+import { KIND_STANDBY_FETCH, KIND_STANDBY_FETCHED } from '../../records/wire/standby-codec.ts'
 
 /** Keeps a fetch below 100 KB, however fragmented the queue is. */
 const RUNS_MAX = 8192

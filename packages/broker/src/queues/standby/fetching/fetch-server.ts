@@ -11,7 +11,7 @@ import type { MessageLog } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
 import type { Replica } from '../../mirror/replica.ts'
-import { requeueNotesPerSlice } from '../../notes/return-notes.ts'
+import { requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
 import {
   MIRROR_FILL,
   MIRROR_HEADER_BYTES,
@@ -20,8 +20,8 @@ import {
   writeMirrorMessage,
   writeMirrorRequeues,
   writeMirrorRuns,
-} from '../../wire/mirror-codec.ts'
-import { KIND_STANDBY_FETCHED } from '../../wire/standby-codec.ts'
+} from '../../records/wire/mirror-codec.ts'
+import { KIND_STANDBY_FETCHED } from '../../records/wire/standby-codec.ts'
 
 /** One queue gets 40 MB/s if a round trip and the leader's sync take 50 ms. */
 const ANSWER_BYTES = 2_097_152

@@ -16,10 +16,15 @@ import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { Replica } from '../../mirror/replica.ts'
 import { isWholeLog } from '../../mirror/replica-parts/log-position.ts'
-import { NOTES, type Note } from '../../notes/note-kinds.ts'
-import { inMirrorTime, requeueNotesPerSlice } from '../../notes/return-notes.ts'
-import { hasLengthLimit, readReceived, receivedAtSiteChange, siteChangeText } from '../../notes/standby-notes.ts'
-import { clockLeadMs } from '../../wire/standby-codec.ts'
+import { NOTES, type Note } from '../../records/notes/note-kinds.ts'
+import { inMirrorTime, requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
+import {
+  hasLengthLimit,
+  readReceived,
+  receivedAtSiteChange,
+  siteChangeText,
+} from '../../records/notes/standby-notes.ts'
+import { clockLeadMs } from '../../records/wire/standby-codec.ts'
 import type { FetchAnswer, FetchClient } from './fetch-client.ts'
 
 /** About the time of one sync. */

@@ -1,0 +1,454 @@
+/** Passes a routed message to its queues, and has each part of the publish reported to the publisher's tracker. */
+import type { FieldTable } from '@warren/codec'
+import { type Cause, copyUnits, type MessageRef, type Refusals, WORK } from '@warren/kernel'
+import { delayOf, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { type ConfirmParts, failPart, SinglePublish, SplitPublish } from '../../confirm-parts.ts'
+import type { FlowGate } from '../../flow-gate.ts'
+import type { TransitMemory } from '../../memory/transit-memory.ts'
+import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import { PublishPacer } from '../../publishing/publish-pacer.ts'
+import { TargetSelectors } from '../../publishing/target-selectors.ts'
+import type { Stream } from '../../stream-operations.ts'
+import type { Turn } from '../../turn.ts'
+import type { LocalHandle } from '../leader/local-handle.ts'
+import { AdmittedTargets, type LocalPublisher } from '../leader/local-publisher.ts'
+import type { PeerClient } from '../remote/peers/client/peer-client.ts'
+import { type SharedRecord, SLOT_BYTES } from '../remote/peers/unconfirmed-publishes.ts'
+import type { RemoteQueue } from '../remote/remote-queue.ts'
+import { ResendBuffer } from '../remote/resend/resend-buffer.ts'
+import type { WaitingPublishes } from '../remote/resend/waiting-publishes.ts'
+
+/** Every implementation of `QueueOperations`, distinguished by `kind`. */
+export type QueueHandle = LocalHandle | RemoteQueue | Stream
+
+/** A log entry and a publish record both count their target queues in 16 bits. */
+const TARGETS_MAX = 65_535
+/** RESEND-9. Copies of up to this size in all are cheaper than the allocation of a shared record. */
+const UNSHARED_BYTES_MAX = 32_768
+/** A run takes at most this part of a slice, so that its publisher can still count as light (SCHEDULER-2). */
+const RUN_SLICE_PART = 1 / 4
+/** The copies of a run for all its targets take at most this much for each unit of a slice, and 64 KiB in all. */
+const RUN_BYTES_PER_SLICE_UNIT = 32
+
+/** The publishes that directly follow a message in its publisher's input. */
+export interface RunSource {
+  /** An upper bound for their size. */
+  readonly unreadBytes: number
+  /** Adds those that are like `message` to its run, up to this length and this size of the whole run. */
+  extend(message: MessageRef, lengthMax: number, bytesMax: number): void
+}
+
+/** The targets of one publish, by the way in which they get the message. Reused, because this is the hot path. */
+class SortedTargets {
+  readonly local = new AdmittedTargets({ canBlock: true })
+  /** The numbers of the dispatcher's collected peers and buffers. */
+  clientCount = 0
+  resendCount = 0
+  hasStream = false
+  /** The targets that get the message once their node is reachable. */
+  awaited: QueueHandle[] | undefined = undefined
+
+  emptied(): this {
+    this.local.emptied()
+    this.clientCount = 0
+    this.resendCount = 0
+    this.hasStream = false
+    this.awaited = undefined
+    return this
+  }
+
+  addAwaited(target: QueueHandle): void {
+    this.awaited ??= []
+    this.awaited.push(target)
+  }
+}
+
+export class MessageDispatcher {
+  readonly transit: TransitMemory
+  readonly #publisher: LocalPublisher
+  readonly #waiting: WaitingPublishes
+  readonly #refusals: Refusals
+  /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
+  #spareTargets: SortedTargets | undefined = new SortedTargets()
+  /** The other leaders of the current publish. Reused, because this is the hot path. */
+  readonly #clients: PeerClient[] = []
+  /** The targets that buffer a publish themselves until it is answered. */
+  readonly #resendBuffers: (ResendBuffer | Stream)[] = []
+  /**
+   * Persistent publishes to durable queues are nacked, because no disc node is reachable to store those queues'
+   * metadata.
+   */
+  refusesConfirms = false
+  /** Why `refusesConfirms` is set. */
+  confirmRefusalCause: Cause = 'noMetadataQuorum'
+  #refused = 0
+
+  constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals, transit: TransitMemory) {
+    this.transit = transit
+    this.#refusals = refusals
+    this.#waiting = waiting
+    this.#publisher = publisher
+  }
+
+  /** The messages not passed to a queue because its leader was unavailable, counted once for each such queue. */
+  get refused(): number {
+    return this.#refused
+  }
+
+  /**
+   * The TTL of a message with these headers in the queue of a delayed exchange. The message's arrival time is the start
+   * of the turn, so the time since then is added; otherwise the message would be due too early.
+   */
+  delayFor(headers: FieldTable): number {
+    const { wallMs, passedMs } = this.#publisher.time
+    const delayMs = delayOf(headers, wallMs + passedMs)
+    return delayMs === 0 ? 0 : delayMs + Math.ceil(passedMs)
+  }
+
+  /** Whether the message would wait for one of these targets, none of which takes publishes now. */
+  wouldWait(targets: readonly QueueHandle[], message: MessageRef): boolean {
+    const waiting = this.#waiting
+    return (
+      message.mayWait && targets.some(({ record }) => waiting.mayReturn(record) && waiting.hasCapacity(record, message))
+    )
+  }
+
+  /** Whether none of the targets would get a message that `mayWait` at once. */
+  reachesNoneNow(targets: readonly QueueHandle[]): boolean {
+    for (let i = 0; i < targets.length; i += 1) {
+      const target = targets[i] as QueueHandle // i < targets.length.
+      if (target.takesPublishes && (this.#waiting.isEmpty || !this.#waiting.has(target.record.uid))) return false
+    }
+    return true
+  }
+
+  /** TRANSIT-2. A shut gate of one of the targets, if there is one. O(targets). */
+  shutGateOf(targets: readonly QueueHandle[], isPersistent: boolean): FlowGate | undefined {
+    for (const target of targets) {
+      const { record } = target
+      const isLogged = isPersistent || QUEUE_TYPES[record.settings.type].isAlwaysDurable
+      const gate = target.kind === 'local' ? this.#publisher.shutGateFor(record, isLogged) : target.shutGate
+      if (gate !== undefined) return gate
+    }
+    return undefined
+  }
+
+  /**
+   * Enqueues the message in the first `targetCount` of `targets`, which must be distinct. The message is copied once
+   * for all local queues, once for each other leader, once for all remote mirrored queues, and once for each stream.
+   *
+   * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
+   * without targets is confirmed. A target that is unavailable or full misses the message and fails the publish, but the
+   * other targets still get the message (decision 0007). A message that `mayWait` reaches an unavailable target later,
+   * and that part is settled as in `deferPart`.
+   *
+   * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
+   * accepted (TRANSIT-1). The gate of an overload takes precedence over that of an outage.
+   *
+   * The message may be extended from `run`. Its `runLength` messages are then published with the numbers from `seqNo` on.
+   */
+  publish(
+    targets: readonly QueueHandle[],
+    targetCount: number,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+    run?: RunSource,
+  ): FlowGate | undefined {
+    if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
+    if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
+
+    // WAITING-1: no message overtakes the earlier ones that wait for an unreachable node.
+    if (!message.mayWait && !this.#waiting.isEmpty) this.#waiting.flush(targets.slice(0, targetCount))
+
+    // Nothing is written until every local queue has answered. Asking one can cause another publish, which would
+    // overwrite the collected peers and buffers, so those are collected afterwards.
+    const sorted = this.#spareTargets?.emptied() ?? new SortedTargets()
+    this.#spareTargets = undefined
+    const hasOthers = this.#askLocalQueues(sorted, targets, targetCount, message, tracker !== undefined)
+    if (hasOthers) this.#collectOthers(sorted, targets, targetCount, message, tracker !== undefined)
+    this.#spareTargets = sorted
+    if (run !== undefined) this.#extendToRun(sorted, targetCount, message, run)
+    const { runLength } = message
+
+    // Write the local copy.
+    const { local, awaited, clientCount, resendCount } = sorted
+    // As in `deferPart`. Without a tracker the message only waits.
+    if (awaited !== undefined && tracker !== undefined && tracker.deferred === undefined)
+      local.addRefusal({ cause: 'leaderUnreachable', queue: awaited[0]?.record })
+    const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message, tracker?.deferred)
+    const { failure, memoryGate, wakeGate } = local
+    const publisher = this.#publisher
+    const parts = publisher.publishTo(local, message)
+    if (local.admittedCount < targetCount) {
+      const copies = (clientCount + resendCount) * (WORK.record + copyUnits(message.bodyBytes))
+      publisher.scheduler.charge(runLength * ((targetCount - local.admittedCount) * WORK.target + copies))
+    }
+
+    // The tracker must know the number of parts before any of them is settled, which forwarding can do at once.
+    const localCount = parts.count
+    if (tracker !== undefined) {
+      const partCount = localCount + clientCount + resendCount + (failure === undefined ? 0 : 1)
+      for (let i = 0; i < runLength; i += 1) tracker.expect(seqNo + i, partCount)
+      if (localCount > 0) parts.reportTo(tracker, seqNo)
+    }
+    if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure)
+
+    const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
+    const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate) ?? backlogGate
+    if (gate === undefined) return memoryGate
+
+    // TRANSIT-1. The lanes to the mirrors of each local queue have copies of their own.
+    const { vhost } = (targets[0] as QueueHandle).record // A publish without targets meets no gate.
+    const bytes = message.runRecordBytes * Math.max(1, localCount) + runLength * resendCount * SLOT_BYTES
+    const hasOneGate = clientCount + resendCount + (localGate === undefined ? 0 : 1) <= 1
+    if (hasOneGate) this.transit.charge(gate, vhost, bytes)
+    else this.transit.chargeForAll(this.#gatesMet(clientCount, resendCount, localGate), vhost, bytes)
+    return memoryGate ?? gate
+  }
+
+  /**
+   * Hot. The answers of the targets to the first message hold for the whole run, so a run forms only if each target simply
+   * takes the message. A stream converts each message by itself, and gains nothing.
+   */
+  #extendToRun(sorted: SortedTargets, targetCount: number, message: MessageRef, run: RunSource): void {
+    if (sorted.awaited !== undefined || sorted.hasStream || !sorted.local.isPlain) return
+
+    const { scheduler } = this.#publisher
+    const { sliceUnits, runLengthMax } = scheduler
+    const messageUnits = WORK.publish + targetCount * (WORK.target + WORK.replication)
+    const firstBytes = message.contentEnd - message.contentStart
+    let lengthMax = Math.min(runLengthMax, Math.floor((RUN_SLICE_PART * sliceUnits) / messageUnits))
+    let bytesMax = Math.min(
+      firstBytes + run.unreadBytes,
+      Math.floor((RUN_BYTES_PER_SLICE_UNIT * sliceUnits) / targetCount),
+    )
+
+    // Runs become shorter as a queue approaches its limit, so that it decides alone about each message that may not fit.
+    while (lengthMax > 1 && !sorted.local.admitsRun(lengthMax, bytesMax)) {
+      lengthMax >>= 1
+      bytesMax >>= 1
+    }
+    if (lengthMax <= 1) return
+
+    run.extend(message, lengthMax, bytesMax)
+    scheduler.onRun?.('publish', message.runLength)
+  }
+
+  /** The shut gates of the collected peers and buffers. A publisher waits at only one, which may be the first to open. */
+  #gatesMet(clientCount: number, resendCount: number, localGate: FlowGate | undefined): FlowGate[] {
+    const gates = localGate === undefined ? [] : [localGate]
+    for (let i = 0; i < clientCount; i += 1) {
+      const { gate } = this.#clients[i] as PeerClient // i < clientCount.
+      if (gate.isShut) gates.push(gate)
+    }
+    for (let i = 0; i < resendCount; i += 1) {
+      const { shutGate } = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
+      if (shutGate !== undefined) gates.push(shutGate)
+    }
+    return gates
+  }
+
+  /** Hot. Returns whether any target is a stream or is led by another node. */
+  #askLocalQueues(
+    sorted: SortedTargets,
+    targets: readonly QueueHandle[],
+    targetCount: number,
+    message: MessageRef,
+    isConfirmed: boolean,
+  ): boolean {
+    let hasOthers = false
+    for (let i = 0; i < targetCount; i += 1) {
+      const target = targets[i] as QueueHandle // i < targetCount.
+      if (target.kind !== 'local') hasOthers = true
+      else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
+      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
+      else target.admitTo(sorted.local, message, isConfirmed)
+    }
+    return hasOthers
+  }
+
+  /** Hot. Collects the peers and buffers of the targets that are not local queues. */
+  #collectOthers(
+    sorted: SortedTargets,
+    targets: readonly QueueHandle[],
+    targetCount: number,
+    message: MessageRef,
+    isConfirmed: boolean,
+  ): void {
+    for (let i = 0; i < targetCount; i += 1) {
+      const target = targets[i] as QueueHandle // i < targetCount.
+      if (target.kind === 'local') continue
+      if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
+      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
+      else this.#collect(sorted, target, message)
+    }
+  }
+
+  #collect(sorted: SortedTargets, target: RemoteQueue | Stream, message: MessageRef): void {
+    const resendBuffer = target.kind === 'stream' ? target : target.resendBuffer
+    if (resendBuffer !== undefined && target.takesPublishes) {
+      this.#resendBuffers[sorted.resendCount++] = resendBuffer
+      if (target.kind === 'stream') sorted.hasStream = true
+      return
+    }
+
+    if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
+      if (message.mayWait && this.#waiting.mayReturn(target.record)) sorted.addAwaited(target)
+      else this.#refuse(sorted, target, target.kind === 'stream' ? target.refusalCause : 'leaderUnreachable')
+      return
+    }
+
+    const { client, uid } = target
+    if (client.targetCount === 0) this.#clients[sorted.clientCount++] = client
+    client.addTarget(uid)
+  }
+
+  #cannotConfirm(target: QueueHandle, message: MessageRef, isConfirmed: boolean): boolean {
+    return this.refusesConfirms && isConfirmed && message.isPersistent && target.record.durable
+  }
+
+  /** WAITING-1 */
+  #isBehindOthers(target: QueueHandle, message: MessageRef): boolean {
+    return message.mayWait && !this.#waiting.isEmpty && this.#waiting.has(target.record.uid)
+  }
+
+  #refuse(sorted: SortedTargets, { record }: QueueHandle, cause: Cause): void {
+    sorted.local.addRefusal({ cause, queue: record })
+    this.#refused += 1
+  }
+
+  /** Hot. Passes the run to the collected peers and buffers. Returns the gate that takes precedence. */
+  #forward(
+    clientCount: number,
+    resendCount: number,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+    localGate: FlowGate | undefined,
+  ): FlowGate | undefined {
+    let gate = localGate
+    for (let i = 0; i < clientCount; i += 1) {
+      const client = this.#clients[i] as PeerClient // i < clientCount.
+      client.publish(message, tracker, seqNo)
+      if (client.gate.isShut) gate = client.gate
+    }
+
+    const { runLength } = message
+    const isShared = runLength === 1 && resendCount > 1 && resendCount * message.recordBytes > UNSHARED_BYTES_MAX
+    const shared: SharedRecord | undefined = isShared ? { slab: undefined } : undefined // RESEND-9
+    for (let i = 0; i < resendCount; i += 1) {
+      const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
+      for (let position = 0; position < runLength; position += 1) {
+        message.select(position)
+        if (resendBuffer instanceof ResendBuffer) resendBuffer.publish(message, tracker, seqNo + position, shared)
+        else resendBuffer.publish(message, tracker, seqNo + position)
+      }
+      const { shutGate } = resendBuffer
+      if (shutGate === undefined) continue
+
+      const isOnlyCause = gate === undefined && resendCount === 1
+      if (isOnlyCause && resendBuffer instanceof ResendBuffer) gate = resendBuffer.gateUntilAnswer() ?? shutGate
+      else if (gate === undefined || shutGate.cause === 'overload') gate = shutGate
+    }
+    return gate
+  }
+
+  /**
+   * Empties the reused arrays, which would keep the targets of the widest publish in memory after they have been deleted
+   * or have fallen asleep. It must not be called during a publish.
+   */
+  forgetQueues(): void {
+    this.#spareTargets?.emptied().local.forgetQueues()
+    this.#clients.length = 0
+    this.#resendBuffers.length = 0
+    this.#publisher.forgetQueues()
+  }
+
+  #publishInPieces(
+    targets: readonly QueueHandle[],
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): FlowGate | undefined {
+    const pieces = Math.ceil(targets.length / TARGETS_MAX)
+    const split = tracker === undefined ? undefined : new SplitPublish(tracker, seqNo, pieces)
+    let gate: FlowGate | undefined
+    for (let piece = 0; piece < pieces; piece += 1) {
+      const some = targets.slice(piece * TARGETS_MAX, (piece + 1) * TARGETS_MAX)
+      gate = this.publish(some, some.length, message, split, piece) ?? gate
+    }
+    return gate
+  }
+}
+
+/** Connects the broker's own publishers to the queues. */
+export function publishingThrough(
+  dispatcher: MessageDispatcher,
+  node: Omit<
+    PublishingDependencies,
+    'scheduler' | 'keepsCopy' | 'publisherTo' | 'streamPublisherTo' | 'delayFor' | 'selectors'
+  > & {
+    readonly turn: Turn
+    handleOf(queue: QueueRecord): QueueHandle
+  },
+): PublishingDependencies {
+  const { metadata, account, messageLog, clock, timers, log, refusals, handleOf, isStopped } = node
+  const { scheduler } = node.turn
+  const pacer = new PublishPacer(scheduler)
+  return {
+    metadata,
+    account,
+    messageLog,
+    clock,
+    timers,
+    log,
+    refusals,
+    scheduler,
+    isStopped,
+    keepsCopy: (queue) => {
+      if (isStopped()) return false
+      const target = handleOf(queue)
+      return target.kind === 'local' || (target.kind === 'remote' && target.resendBuffer !== undefined)
+    },
+    delayFor: (headers) => dispatcher.delayFor(headers),
+    selectors: new TargetSelectors((units) => scheduler.charge(units)),
+    publisherTo: (queues) => {
+      if (isStopped()) return (_message, tracker, seqNo) => refusePublish(refusals, tracker, seqNo)
+      const targets = queues.map(handleOf)
+      return (message, tracker, seqNo) => {
+        const unitsBefore = scheduler.units
+        scheduler.charge(WORK.internalPublish + metadata.current.router.takeExaminedCount() * WORK.binding)
+        const gate = dispatcher.publish(targets, targets.length, message, tracker, seqNo)
+        const paced = pacer.published(queues[0]?.vhost ?? '', scheduler.units - unitsBefore)
+        return gate ?? paced
+      }
+    },
+    streamPublisherTo: (queue, publisher, id) => {
+      const target = handleOf(queue)
+      if (target.kind !== 'stream') return undefined
+      return (message, tracker, seqNo) => {
+        const outcome = new SinglePublish((_isSafe, failure) =>
+          failure === undefined ? tracker?.partDone(seqNo) : failPart(refusals, tracker, seqNo, failure),
+        )
+        tracker?.expect(seqNo, 1)
+        outcome.expect(0, 1)
+        target.publishAs(publisher, id, message, outcome)
+        return undefined
+      }
+    },
+  }
+}
+
+function refusePublish(refusals: Refusals, tracker: ConfirmParts | undefined, seqNo: number): undefined {
+  tracker?.expect(seqNo, 1)
+  failPart(refusals, tracker, seqNo, { cause: 'maintenance' })
+}
+
+/** Hot. */
+function isAnyAlwaysDurable(targets: readonly QueueHandle[], targetCount: number): boolean {
+  for (let i = 0; i < targetCount; i += 1) {
+    if (QUEUE_TYPES[(targets[i] as QueueHandle).record.settings.type].isAlwaysDurable) return true // i < targetCount.
+  }
+  return false
+}

@@ -1,0 +1,78 @@
+import { MessageRef, NO_TTL } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { expect, test } from 'vitest'
+import { DeferredParts } from '../../../confirm-parts.ts'
+import { ReplaySender } from './publish-replay.ts'
+import { ResendSlab } from './unconfirmed-publishes.ts'
+
+const MIB = 2 ** 20
+
+/** The peer receives 100 publishes of 1 MiB, and has not answered the first one. */
+function behindUnansweredPublish() {
+  const buffer = Buffer.alloc(2 * MIB)
+  const slabs = {
+    count: 0,
+    grownRings: new Set(),
+    adopt: () => ++slabs.count && new ResendSlab(buffer),
+    give: () => slabs.count--,
+  }
+  const writer = { buffer, offset: 0, begin: () => {}, end: () => {}, endWithMessage: () => {} }
+  const metadata = { current: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => undefined } }
+  const sender = new ReplaySender({ lane: { writer }, metadata, incarnation: 1, track: () => 1 }, slabs, { nowMs: 0 })
+  const message = new MessageRef()
+  message.begin(Buffer.alloc(MIB), 0, MIB, true, MIB, 0, NO_TTL)
+  const outcome = new DeferredParts()
+  outcome.expect(0, 1)
+
+  for (let number = 1; number <= 100; number += 1) {
+    sender.publish([1], 1, message, number === 1 ? outcome : undefined, 0)
+    sender.received(number)
+  }
+  return { sender, slabs, outcome }
+}
+
+test.each([
+  ['a confirm', (sender) => sender.partDone(1), false],
+  ['a refusal', (sender) => sender.partFailed(1, { cause: 'leaderUnreachable' }), true],
+  ['the end of the session', (sender) => sender.closed(), true],
+])('REPLAY-4: the copies behind an unanswered publish are limited, and %s still settles it', (_, end, hasFailed) => {
+  const { sender, slabs, outcome } = behindUnansweredPublish()
+  expect(slabs.count).toBe(0)
+  expect(outcome.isSettled).toBe(false)
+
+  end(sender)
+
+  expect(outcome.isSettled).toBe(true)
+  expect(outcome.failure !== undefined).toBe(hasFailed)
+})
+
+test.each([
+  ['a working session', true, 1, []],
+  ['a session whose peer has stopped reporting', true, 3, ['maintenance']],
+  ['a broken session', false, 0, ['maintenance']],
+])(
+  'a stop during %s records an unreported publish as dropped only if it may be lost',
+  (_, wasOpen, ticks, expected) => {
+    const buffer = Buffer.alloc(MIB)
+    const slabs = {
+      grownRings: new Set(),
+      take: () => new ResendSlab(buffer),
+      adopt: () => new ResendSlab(buffer),
+      give() {},
+    }
+    const writer = { buffer, offset: 0, begin() {}, end() {}, endWithMessage() {} }
+    const metadata = { current: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => undefined } }
+    const causes = []
+    const refusals = { record: ({ cause }) => causes.push(cause) }
+    const sender = new ReplaySender({ lane: { writer, isOpen: true }, metadata, refusals }, slabs, { nowMs: 0 })
+    const message = new MessageRef()
+    message.begin(Buffer.alloc(MIB / 2), 0, MIB / 2, true, MIB / 2, 0, NO_TTL)
+    sender.publish([1], 1, message, undefined, 0)
+    for (let tick = 0; tick < ticks; tick += 1) sender.tick()
+
+    sender.closed()
+    sender.drop(wasOpen)
+
+    expect(causes).toEqual(expected)
+  },
+)

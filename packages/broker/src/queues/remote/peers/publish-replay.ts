@@ -1,0 +1,300 @@
+/**
+ * Carries the publishes without confirms between this node and one peer across a broken lane. A lane breaks only
+ * seconds after a node has stalled, and loses what was sent meanwhile. So the sender keeps a copy of each such publish
+ * until the receiver reports it, and sends the remaining copies again in the next session. It needs `warren_0.5.0`.
+ *
+ * Flow, in each session: numbering -> numberedPublish* -> received*.
+ *
+ * REPLAY-1 The copies are the first publishes of a session, so none is overtaken.
+ * REPLAY-2 The receiver skips the numbers that it has had. After a restart it cannot know them, and skips all copies.
+ * REPLAY-3 A node that was declared unreachable parks these publishes until it has returned, because its queues are down.
+ * REPLAY-4 If a client may ask for the outcome later (`deferPart`), the copy stays until it is answered. The receiver
+ * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
+ *
+ * The lane's limits and `HELD_BYTES_MAX` bound the copies. They are dropped as in WAITING-3.
+ */
+import type { MetadataAccess } from '@warren/cluster'
+import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
+import { type Cause, type MessageRef, type NodeId, NumberRing, type QueueUid, type Refusals } from '@warren/kernel'
+import { hasCapability, mayMemberReturn } from '@warren/model'
+import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
+import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
+import {
+  KIND_NUMBERED_PUBLISH,
+  KIND_NUMBERING,
+  KIND_RECEIVED,
+  NUMBERING_BYTES,
+  RECEIVED_BYTES,
+} from '../../records/wire/peer-codec.ts'
+import type { PeerLane } from '../../records/wire/peer-lane.ts'
+import { writePublish } from '../../records/wire/write-publish.ts'
+import type { RemotePublishes } from './client/remote-publishes.ts'
+import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
+
+/** REPLAY-4. An unanswered copy also holds all later ones, for as long as the peer's disk hangs. */
+const HELD_BYTES_MAX = 33_554_432
+/** A report costs a write, so it waits for this much or for the next tick. */
+const REPORT_BYTES = 262_144
+const REPORT_COUNT = 512
+const TICK_MS = 1_000
+/** A peer that works reports within this many ticks. */
+const REPORT_TICKS_MAX = 2
+
+interface ReplayOptions {
+  readonly nodeId: NodeId
+  readonly incarnation: number
+  readonly metadata: Pick<MetadataAccess, 'current'>
+  readonly lane: PeerLane
+  /** Schedules the lane's flush for the end of the turn. */
+  readonly scheduleFlush: () => void
+}
+
+interface SenderOptions extends ReplayOptions {
+  readonly refusals: Refusals
+  /** Returns the sequence under which the peer will answer in this session. */
+  readonly track: RemotePublishes['add']
+}
+
+export class ReplaySender implements ConfirmParts {
+  readonly #options: SenderOptions
+  readonly #time: { readonly nowMs: number }
+  readonly #copies: UnconfirmedPublishes
+  /** For each copy, the number of its target queues and then their uids. */
+  readonly #targets = new NumberRing()
+  /** The peer's incarnation when the oldest copy was first sent, or an earlier one. */
+  #peerIncarnation = 0
+  /** The session has had its numbering record. */
+  #isNumbering = false
+  /** The highest number that the peer has reported in this session. */
+  #reported = 0
+  #copiedBytes = 0
+  /** The ticks for which copies have waited since the peer's last report. */
+  #unreportedTicks = 0
+  /** The last session was ended on purpose while it worked, so the peer has the publishes that it has yet to report. */
+  #hasEndedInOrder = false
+  /** The unanswered publishes that have lost their copies to `HELD_BYTES_MAX`. They fail if the session ends. */
+  readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
+  /** It holds the copies from the end of a session until the next one. */
+  #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
+  readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
+    fulfilled: (copies) => this.#resend(copies),
+    nodeGone: (copies) => this.#discard(copies, 'leaderUnreachable'),
+    timedOut: (copies) => this.#discard(copies, 'leaderUnreachable'),
+    stopped: (copies) => this.#discard(copies, 'maintenance'),
+  }
+
+  constructor(options: SenderOptions, slabs: SlabPool, time: { readonly nowMs: number }) {
+    this.#options = options
+    this.#time = time
+    this.#copies = new UnconfirmedPublishes(slabs)
+  }
+
+  /** Hot. */
+  get isEnabled(): boolean {
+    return this.#isNumbering || hasCapability(this.#options.metadata.current.featureFlags, 'replaysPublishes')
+  }
+
+  /** Hot. As `writePublish`. The session must be open. */
+  publish(
+    targets: readonly QueueUid[],
+    count: number,
+    message: MessageRef,
+    tracker: ConfirmParts | undefined,
+    seqNo: number,
+  ): void {
+    const { lane, metadata, track } = this.#options
+    const isDeferrable =
+      tracker?.deferred !== undefined && hasCapability(metadata.current.featureFlags, 'confirmsReplays')
+    let sequence = 0
+    if (isDeferrable)
+      sequence = track(this, this.#copies.next) // REPLAY-4
+    else if (tracker !== undefined) sequence = track(tracker, seqNo)
+
+    if (this.#copies.isEmpty) this.#peerIncarnation = metadata.current.member(lane.peer)?.incarnation ?? 0
+    if (!this.#isNumbering) this.#writeNumbering()
+    writePublish(lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, message)
+
+    this.#copiedBytes += this.#copies.add(message, 0, isDeferrable ? tracker : undefined, seqNo, this.#time.nowMs)
+    this.#targets.push(count)
+    for (let i = 0; i < count; i += 1) this.#targets.push(targets[i] as QueueUid) // i < count.
+  }
+
+  expect(): void {}
+
+  partDone(number: number): void {
+    const released = this.#withoutCopy.get(number)
+    this.#withoutCopy.delete(number)
+    if (released !== undefined) released.tracker.partDone(released.seqNo)
+    else this.#copies.takeTracker(number)?.partDone(this.#copies.takenSeqNo)
+    this.received(this.#reported)
+  }
+
+  partFailed(number: number, failure: PartFailure): void {
+    if (!this.#isNumbering) return // The session has ended, and the copy waits for the next one.
+    const released = this.#withoutCopy.get(number)
+    this.#withoutCopy.delete(number)
+    if (released !== undefined) released.tracker.partFailed(released.seqNo, failure)
+    else this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, failure)
+    this.received(this.#reported)
+  }
+
+  /** Call it before the session's unanswered publishes are failed. */
+  closed(): void {
+    const copies = this.#copies
+    this.#isNumbering = false
+    this.#reported = 0
+    for (const { tracker, seqNo } of this.#withoutCopy.values())
+      tracker.partFailed(seqNo, { cause: 'leaderUnreachable' })
+    this.#withoutCopy.clear()
+    for (let number = copies.oldest; number < copies.next; number += 1) copies.deferTracker(number)
+    this.#wait = copies.isEmpty ? undefined : new Wait(copies, this.#endings)
+  }
+
+  opened(): void {
+    this.#wait?.end('fulfilled')
+  }
+
+  /** REPLAY-1 */
+  #resend(copies: UnconfirmedPublishes): void {
+    this.#writeNumbering()
+    let at = 0
+    for (let number = copies.oldest; copies.find(number, this.#time.nowMs); number += 1) {
+      const count = this.#targets.at(at)
+      const targets = Array.from({ length: count }, (_, i) => this.#targets.at(at + 1 + i) as QueueUid) // As pushed.
+      const sequence = copies.hasTracker(number) ? this.#options.track(this, number) : 0
+      writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, copies.found)
+      at += 1 + count
+    }
+    this.#options.scheduleFlush()
+  }
+
+  /** Releases the copies up to this number, except as in REPLAY-4. */
+  received(number: number): void {
+    const copies = this.#copies
+    this.#reported = number
+    this.#unreportedTicks = 0
+    while (!copies.isEmpty && copies.oldest <= number) {
+      const { oldest } = copies
+      if (copies.hasTracker(oldest) && this.#copiedBytes <= HELD_BYTES_MAX) return
+
+      copies.take(oldest)
+      const { takenTracker: tracker, takenSeqNo: seqNo, takenBytes } = copies
+      if (tracker !== undefined) this.#withoutCopy.set(oldest, { tracker, seqNo })
+      this.#copiedBytes -= takenBytes
+      for (let left = this.#targets.shift(); left > 0; left -= 1) this.#targets.shift()
+    }
+  }
+
+  tick(): void {
+    const { lane, metadata } = this.#options
+    if (!this.#copies.isEmpty) this.#unreportedTicks += 1
+    if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.current.member(lane.peer)), TICK_MS)
+  }
+
+  /** The session must be closed. `wasOpen`: the caller has just closed it. */
+  drop(wasOpen: boolean): void {
+    this.#hasEndedInOrder = wasOpen && this.#unreportedTicks <= REPORT_TICKS_MAX
+    this.#wait?.end('stopped')
+    this.#hasEndedInOrder = false
+  }
+
+  /** The peer may have received some of the copies, but has not reported them. */
+  #discard(copies: UnconfirmedPublishes, cause: Cause): void {
+    for (let number = copies.oldest; number < copies.next; number += 1) {
+      const tracker = copies.takeTracker(number)
+      if (tracker !== undefined || !this.#hasEndedInOrder)
+        failPart(this.#options.refusals, tracker, copies.takenSeqNo, { cause })
+    }
+    this.received(copies.next - 1)
+  }
+
+  #writeNumbering(): void {
+    const { writer } = this.#options.lane
+    this.#isNumbering = true
+    writer.begin(KIND_NUMBERING, NUMBERING_BYTES)
+    writeU32(writer.buffer, writer.offset, this.#options.incarnation)
+    writeU32(writer.buffer, writer.offset + 4, this.#peerIncarnation)
+    writeU64(writer.buffer, writer.offset + 8, this.#copies.oldest)
+    writeU64(writer.buffer, writer.offset + 16, this.#copies.next)
+    writer.end()
+  }
+}
+
+export class ReplayReceiver {
+  readonly #options: ReplayOptions
+  /** The incarnation of the peer to which the numbers belong. */
+  #peerIncarnation: number | undefined = undefined
+  /** The number of the session's next publish. */
+  #next = 1
+  /** Lower numbers are repetitions. */
+  #firstNew = 1
+  /** REPLAY-4. No publish from this number on was refused, or sent to an earlier incarnation of this node. */
+  #firstAccepted = 1
+  #unreportedBytes = 0
+  #unreportedCount = 0
+
+  constructor(options: ReplayOptions) {
+    this.#options = options
+  }
+
+  /** Hot. REPLAY-2 */
+  get isRepeated(): boolean {
+    return this.#next < this.#firstNew
+  }
+
+  /** REPLAY-4. For a repetition. */
+  get wasAccepted(): boolean {
+    return this.#next >= this.#firstAccepted
+  }
+
+  /** A queue has refused the session's next publish. */
+  refused(): void {
+    this.#firstAccepted = this.#next + 1
+  }
+
+  /** Hot. REPLAY-3 */
+  get mustPark(): boolean {
+    const { metadata, nodeId } = this.#options
+    return mayMemberReturn(metadata.current.member(nodeId))
+  }
+
+  /** Handles a numbering record. */
+  numbering(buffer: Buffer, start: number): void {
+    const peerIncarnation = readU32(buffer, start)
+    const hasRestarted = readU32(buffer, start + 4) !== this.#options.incarnation
+    const firstUnsent = readU64(buffer, start + 16)
+    this.#next = readU64(buffer, start + 8)
+    if (peerIncarnation !== this.#peerIncarnation) this.#firstNew = hasRestarted ? firstUnsent : this.#next
+    // A peer that has forgotten this node, in another lineage, begins its numbers again.
+    else this.#firstNew = Math.min(this.#firstNew, firstUnsent)
+    const isSamePeer = peerIncarnation === this.#peerIncarnation
+    this.#firstAccepted = isSamePeer ? Math.min(this.#firstAccepted, this.#firstNew) : this.#firstNew
+    this.#peerIncarnation = peerIncarnation
+  }
+
+  /** Hot. The session's next publish was handled or skipped. */
+  advance(bytes: number): void {
+    this.#next += 1
+    if (this.#next > this.#firstNew) this.#firstNew = this.#next
+    this.#unreportedBytes += bytes
+    this.#unreportedCount += 1
+    if (this.#unreportedBytes >= REPORT_BYTES || this.#unreportedCount >= REPORT_COUNT) this.report()
+  }
+
+  /** The next session may be with another incarnation, to which a report would not apply. */
+  closed(): void {
+    this.#unreportedBytes = 0
+    this.#unreportedCount = 0
+  }
+
+  report(): void {
+    const { lane, scheduleFlush } = this.#options
+    if (this.#unreportedCount === 0 || !lane.isOpen) return
+    this.#unreportedBytes = 0
+    this.#unreportedCount = 0
+    lane.writer.begin(KIND_RECEIVED, RECEIVED_BYTES)
+    writeU64(lane.writer.buffer, lane.writer.offset, this.#next - 1)
+    lane.writer.end()
+    scheduleFlush()
+  }
+}

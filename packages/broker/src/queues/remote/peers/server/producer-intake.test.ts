@@ -1,0 +1,120 @@
+import { expect, test } from 'vitest'
+import { scriptedPublisher, scriptedQueue } from '../../../../../test-support/scripted-leader.ts'
+import { messageOf } from '../../../../../test-support/wire-records.ts'
+import {
+  PRODUCE_CONFIRMED,
+  PRODUCE_HAD,
+  PRODUCE_LATE,
+  PRODUCE_REDELIVERED,
+} from '../../../records/wire/resend-codec.ts'
+import { ProducerIntake } from './producer-intake.ts'
+
+/** The leader of epoch 3. It has the messages of epoch 2 up to index 50, and the producer's sequences 1 and 3. */
+function open() {
+  const events: string[] = []
+  const queue = scriptedQueue(7, 3)
+  queue.notes.producers.inherited = { epoch: 2, lastIndex: 50 }
+  const producer = queue.notes.producers.admit('b', 1)
+  for (const sequence of [1, 3]) producer.take(sequence, false)
+  const publisher = scriptedPublisher(events)
+  const answer = (sequence: number, failure?: object) =>
+    events.push(`${failure === undefined ? 'ack' : 'nack'} ${sequence}`)
+  const intake = new ProducerIntake({ queue, producer, publisher, answer })
+  function take({ sequence = 4, firstEpoch = 3, flags = 0, origin = 0, isPersistent = true } = {}): void {
+    intake.take(sequence, firstEpoch, flags, origin, messageOf('m', isPersistent))
+  }
+  return { events, queue, producer, publisher, intake, take }
+}
+
+const FORWARDED = { firstEpoch: 2, flags: PRODUCE_HAD, origin: 51 }
+const LATE = { ...FORWARDED, flags: PRODUCE_HAD | PRODUCE_LATE }
+
+test.each([
+  ['is new', {}, ['m', 'ack 4']],
+  ['an earlier leader may have delivered', { firstEpoch: 2 }, ['m*', 'ack 4']],
+  ['the queue already has', { sequence: 3 }, ['ack 3']],
+  ['the queue has skipped', { sequence: 2 }, ['nack 2']],
+  ['was first sent before the queue knew its producers', { firstEpoch: 1 }, ['nack 4']],
+  ['the previous leader forwards', FORWARDED, ['m', 'ack 4']],
+  ['the previous leader has delivered', { ...FORWARDED, flags: PRODUCE_HAD | PRODUCE_REDELIVERED }, ['m*', 'ack 4']],
+  ['the previous leader has replicated (FORWARD-1)', { ...FORWARDED, origin: 50 }, ['ack 4']],
+  ['an earlier leader forwards (FORWARD-1)', { ...FORWARDED, firstEpoch: 1 }, ['nack 4']],
+  ['is forwarded too late (FORWARD-3)', LATE, ['nack 4']],
+  ['is forwarded too late, but was replicated (FORWARD-3)', { ...LATE, origin: 50 }, ['ack 4']],
+])('a publish that %s is enqueued at most once, and answered once', (_, publish, expected) => {
+  const { events, publisher, take } = open()
+  take(publish)
+  publisher.report()
+  expect(events).toEqual(expected)
+})
+
+test.each([
+  ['refused', ['nack 4']],
+  ['duplicate', ['ack 4']],
+  ['discarded', ['ack 4']],
+  [{ isNacked: true }, ['m', 'nack 4']],
+])('a publish that the queue admits as %j gives %j', (verdict, expected) => {
+  const { events, queue, publisher, take } = open()
+  queue.verdict = verdict
+  take({ flags: PRODUCE_CONFIRMED })
+  publisher.report()
+  expect([events, queue.confirmWishes]).toEqual([expected, [true]])
+})
+
+test.each([
+  [true, true, [4]],
+  [true, false, undefined],
+  [false, true, undefined],
+])(
+  'the sequence of a replicated forward is taken, and logged only if durable (%s) and persistent (%s)',
+  (isDurable, isPersistent, logged) => {
+    const { queue, producer, take } = open()
+    queue.isDurable = isDurable
+    take({ ...FORWARDED, origin: 50, isPersistent })
+    expect([producer.fateOf(4), producer.takeChangedNote()?.lasts]).toEqual(['taken', logged])
+  },
+)
+
+test('a publish is confirmed only when all its parts are safe', () => {
+  const { events, publisher, take } = open()
+  take()
+  publisher.report('partDone', 1)
+  expect(events).toEqual(['m'])
+})
+
+test.each(['partDone', 'partFailed'] as const)('a replaced leader answers nothing (%s)', (outcome) => {
+  const { events, publisher, intake, take } = open()
+  take()
+  intake.close()
+  publisher.report(outcome)
+  expect(events).toEqual(['m'])
+})
+
+test.each([
+  ['partDone', false, ['m', 'ack 4']],
+  ['partFailed', false, ['m', 'nack 4']],
+  ['partFailed', true, ['m']],
+])(
+  'a publish keeps its queue open until %s, with a closed intake: %s (VISIT-1, MIRROR-7)',
+  (outcome, isClosed, expected) => {
+    const { events, queue, publisher, intake, take } = open()
+    Object.assign(queue, { pins: 0, mirrors: { cannotForm: true } })
+    take()
+    expect(queue.pins).toBe(1)
+
+    if (isClosed) intake.close()
+    publisher.report(outcome)
+    expect(queue.pins).toBe(0)
+    expect(events).toEqual(expected)
+  },
+)
+
+test('a last index beyond the ranges of the previous epoch confirms no forwarded message (FORWARD-5)', () => {
+  const { events, queue, publisher, take } = open()
+  queue.notes.producers.inherited = { epoch: 2, lastIndex: 3 * 2 ** 32 + 1 }
+
+  take(FORWARDED)
+  publisher.report()
+
+  expect(events).toEqual(['nack 4'])
+})
