@@ -15,6 +15,7 @@ const PURE_FOLDER = 'packages/server/src/lifecycle/'
 const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
 const SECOND_ENTRY_POINTS = new Set([
   '@warren/backup/contents',
+  '@warren/broker/transactions',
   '@warren/config/plugins',
   '@warren/config/service',
   '@warren/rpc/client',

@@ -42,7 +42,7 @@ const WHOLE_QUEUE = {
 /** The core imports nothing that is named after MQTT or STOMP. Its comments may still give examples. */
 const PROTOCOL_IMPORT = {
   use: /^(?:import|export) (?:type )?\{[^}]*?(\w*(?:mqtt|stomp)\w*)[^}]*\} from '/im,
-  forbiddenIn: /^packages\/(?:broker|queue)\/src\/(?!.*\.test\.ts$)/,
+  forbiddenIn: /^packages\/(?:broker|queue|resources|transactions)\/src\/(?!.*\.test\.ts$)/,
 }
 /** Product code asks for a capability, and not for the feature flag behind it. */
 const FLAG_QUESTION = /\bfeatureFlags\.(?:has|includes)\((?:'|[A-Z])/

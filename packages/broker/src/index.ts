@@ -1,10 +1,6 @@
 export { type CounterField, countersListedAs, isRequeue, requeueKindOf } from '@warren/queue'
 export type { StreamTracking } from '@warren/storage'
 export type * from './client-facts.ts'
-export { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from './commits/commit.ts'
-export { ALONE_MAX, type GroupCounts } from './commits/commit-grouper.ts'
-export { CommitServer } from './commits/commit-server.ts'
-export { Committer } from './commits/committer.ts'
 export {
   type ConfirmParts,
   DeferredParts,
@@ -17,8 +13,6 @@ export {
   SplitPublish,
 } from './confirm-parts.ts'
 export { type DeadLetterFacts, writeDeadLetter } from './dead-letters/dead-letter.ts'
-export type { GateWaiter } from './flow-gate.ts'
-export { FlowGate } from './flow-gate.ts'
 export {
   countForgottenPages,
   FORGOTTEN_PAGE_PREFIX,
@@ -46,19 +40,6 @@ export type {
   StreamPart,
 } from './groups/group-messages.ts'
 export { advanceTo, countOffsets, mergeRanges, type OffsetRange } from './groups/offset-ranges.ts'
-export { ConnectionLimiter, type LimitSlot, type ReachedLimit } from './limits/connection-limiter.ts'
-export { LimitTable, limitReachedText } from './limits/limit-table.ts'
-export { limitUsage, type OwnerUsage } from './limits/limit-usage.ts'
-export type { MeterWaiter, PublishMeter } from './limits/publish-meter.ts'
-export { PublishMeters } from './limits/publish-meters.ts'
-export type { Account, CacheHolder } from './memory/account.ts'
-export { BodyCopies } from './memory/body-copies.ts'
-export type { Lease } from './memory/lease.ts'
-export { NodeMemory, type Share } from './memory/node-memory.ts'
-export { isTransitFull } from './memory/transit-memory.ts'
-export { VhostLeases } from './memory/vhost-leases.ts'
-export { type VhostUse, vhostUse } from './memory/vhost-use.ts'
-export { MEMORY_USES, type MemoryRefusal, type MemoryUse, memoryRefusalText, neverFitsText } from './memory-uses.ts'
 export { PendingParts } from './pending-parts.ts'
 export { BodyCopy } from './publishing/body-copy.ts'
 export { forwardedFrom } from './publishing/forwarded-message.ts'
@@ -148,9 +129,5 @@ export { contentHeaders, expirationAt, routingPart, routingSource, takeContent }
 export type { Attributes, AttributeValue, Span, SpanSink } from './tracing/span.ts'
 export { isAnyTraced, type TracedPublish, tracePublish } from './tracing/traced-publish.ts'
 export { Tracer } from './tracing/tracer.ts'
-export type { ExchangeTransactions, TransactionSummary } from './transactional-exchange/exchange-transactions.ts'
-export { NodeTransactions, type TransactionTotals } from './transactional-exchange/node-transactions.ts'
-export { readPlan } from './transactional-exchange/release-plan.ts'
-export { queuesOf, withUnstaged } from './transactional-exchange/staged-message.ts'
 export { Turn, type TurnMember } from './turn.ts'
 export { DISCONNECTED_MS_MAX } from './wait.ts'

@@ -4,7 +4,7 @@ import type { FieldTable } from '@warren/codec'
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
-import type { MemoryRefusal } from './memory-uses.ts'
+import type { MemoryRefusal } from '@warren/resources'
 
 /** Charges the memory behind a view once, however many hold it. */
 export interface BodyHolder {

@@ -5,7 +5,7 @@
  * A generation has room for every device that the node may serve. Clients with a new id for each connection therefore
  * fill a small history, and a large fleet that disconnects at once is remembered.
  */
-import type { Account, CacheHolder } from '@warren/broker'
+import type { Account, CacheHolder } from '@warren/resources'
 
 /** Enough for 50,000 to 100,000 clients with ids of 20 characters. */
 const BYTES_MAX = 40 * 1024 ** 2

@@ -3,8 +3,8 @@
  * are charged as such when they are proposed.
  */
 
-import type { MemoryRefusal } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
+import type { MemoryRefusal } from '@warren/resources'
 import type { BrokerContext } from '@warren/session'
 
 /** MQTT leaves this part of the share to the consumers that drain queues. */

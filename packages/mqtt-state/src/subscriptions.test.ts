@@ -1,4 +1,3 @@
-import { memoryRefusalText, NodeMemory } from '@warren/broker'
 import { plainToTable } from '@warren/codec'
 import {
   MQTT_EXACT_ROUTING,
@@ -7,6 +6,7 @@ import {
   MQTT_SESSION_PREFIX,
   subscriptionBindingBytes,
 } from '@warren/model'
+import { memoryRefusalText, NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { bootstrapped, declareQueue } from '../../model/src/metadata.arbitrary.ts'
 import { connect, PERSISTENT, SESSION, subscription } from '../test-support/fake-connection.ts'

@@ -3,14 +3,7 @@
  * are entries in the node's hub. A shared subscription also consumes the queue of its group.
  */
 
-import {
-  type Claim,
-  type DeliveryHolder,
-  type Lease,
-  memoryRefusalText,
-  type QueueHandle,
-  type UnackedSource,
-} from '@warren/broker'
+import type { Claim, DeliveryHolder, QueueHandle, UnackedSource } from '@warren/broker'
 import type { RetainedStamp } from '@warren/codec'
 import { contentExchange } from '@warren/codec'
 import {
@@ -24,6 +17,7 @@ import {
   type QueueRecord,
   subscriptionBindingBytes,
 } from '@warren/model'
+import { type Lease, memoryRefusalText } from '@warren/resources'
 import { type SessionError, whenAll } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { SessionBindings } from './cluster/session-bindings.ts'

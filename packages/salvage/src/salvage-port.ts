@@ -1,10 +1,11 @@
 /** The services of the node that salvage uses. */
 
-import type { FlowGate, QueueDirectory } from '@warren/broker'
+import type { QueueDirectory } from '@warren/broker'
 import { type ConfirmParts, clearedHorizon, lostMessages, RepeatedPublish } from '@warren/broker'
 import type { LogIndex, MessageRef, QueueUid } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
+import type { FlowGate } from '@warren/resources'
 import type { PlannedLoad } from './copies/republish-preview.ts'
 import { type Runs, toRuns } from './copies/runs.ts'
 

@@ -10,13 +10,6 @@ import {
   type Principal,
 } from '@warren/auth'
 import {
-  CommitServer,
-  Committer,
-  ConnectionLimiter,
-  LimitTable,
-  NodeMemory,
-  NodeTransactions,
-  PublishMeters,
   QueueDirectory,
   RouteCache,
   ScheduleRequests,
@@ -41,8 +34,10 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
+import { ConnectionLimiter, LimitTable, NodeMemory, PublishMeters } from '@warren/resources'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { StreamConsumers, StreamDirectory, StreamGroups, type StreamOptions } from '@warren/streams'
+import { CommitServer, Committer, NodeTransactions } from '@warren/transactions'
 import { LRUCache } from 'lru-cache'
 import { EventExchange } from './events/event-exchange.ts'
 import { Firehose } from './events/firehose.ts'

@@ -1,23 +1,16 @@
 /** One node's broker: registers, lists and closes the connections of all protocols. */
 
 import { type Credentials, type LoginError, loginErrorText, type Principal } from '@warren/auth'
-import {
-  type ChannelConsumerFacts,
-  type ChannelFacts,
-  type CommitServer,
-  type ConnectionFacts,
-  type ExchangeCount,
-  limitUsage,
-  type NodeMemory,
-  type NodeTransactions,
-  type OwnerUsage,
-  type QueueDirectory,
-  type QueueHandle,
-  type StreamClientFacts,
-  type Turn,
-  type UnackedDelivery,
-  type VhostUse,
-  vhostUse,
+import type {
+  ChannelConsumerFacts,
+  ChannelFacts,
+  ConnectionFacts,
+  ExchangeCount,
+  QueueDirectory,
+  QueueHandle,
+  StreamClientFacts,
+  Turn,
+  UnackedDelivery,
 } from '@warren/broker'
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
@@ -42,8 +35,10 @@ import {
   type QueueRecord,
   type UserRecord,
 } from '@warren/model'
+import { limitUsage, type NodeMemory, type OwnerUsage, type VhostUse, vhostUse } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { StreamGroups } from '@warren/streams'
+import type { CommitServer, NodeTransactions } from '@warren/transactions'
 import {
   assembleBroker,
   type BrokerExtension,

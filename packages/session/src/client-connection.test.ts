@@ -1,5 +1,5 @@
 import { UNRESTRICTED } from '@warren/auth'
-import { FlowGate } from '@warren/broker'
+import { FlowGate } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { SOCKET } from '../test-support/scripted-client.ts'
 import { ScriptedNode } from '../test-support/scripted-node.ts'

@@ -14,7 +14,7 @@ import {
   type Principal,
   readCredentials,
 } from '@warren/auth'
-import type { Account, ConnectionFacts, Lease, LimitSlot, ReachedLimit } from '@warren/broker'
+import type { ConnectionFacts } from '@warren/broker'
 import {
   type Cause,
   inputUnits,
@@ -26,6 +26,7 @@ import {
   type VhostName,
   WorkSource,
 } from '@warren/kernel'
+import type { Account, Lease, LimitSlot, ReachedLimit } from '@warren/resources'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'

@@ -1,6 +1,6 @@
 export { CONVERT_STRINGS_PREFIX, PUBLISHER_HEADER } from '@warren/amqp10-codec'
-export type { Account, BrowsedPage, CacheHolder, GotMessage, Lease, OffsetSpec, SettleOutcome } from '@warren/broker'
-export { BodyCopies, DeferredParts } from '@warren/broker'
+export type { BrowsedPage, GotMessage, OffsetSpec, SettleOutcome } from '@warren/broker'
+export { DeferredParts } from '@warren/broker'
 export {
   JMS_GROUP_HEADER,
   NO_LOCAL_ARGUMENT,
@@ -8,6 +8,8 @@ export {
   SCHEDULE_QUEUE,
   SELECTOR_ARGUMENT,
 } from '@warren/model'
+export type { Account, CacheHolder, Lease } from '@warren/resources'
+export { BodyCopies } from '@warren/resources'
 export { Broker, type Protocol, type ProtocolConnection } from './broker.ts'
 export type { BrokerExtension, BrokerOptions } from './broker-assembly.ts'
 export type { ClientConnection } from './client-connection.ts'

@@ -12,7 +12,7 @@
  */
 
 import type { Principal } from '@warren/auth'
-import type { Account, ConnectionFacts, FlowGate, Lease, LimitSlot, MemoryRefusal, RouteCache } from '@warren/broker'
+import type { ConnectionFacts, RouteCache } from '@warren/broker'
 import { type BasicProperties, tableLookup } from '@warren/codec'
 import {
   type Cause,
@@ -27,6 +27,7 @@ import {
   type WorkSource,
 } from '@warren/kernel'
 import { FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
+import type { Account, FlowGate, Lease, LimitSlot, MemoryRefusal } from '@warren/resources'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'

@@ -1,6 +1,6 @@
-import { NodeMemory } from '@warren/broker'
 import { SILENT_LOG } from '@warren/kernel'
 import { WARREN_0_4 } from '@warren/model'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { Alarms } from './node/alarms.ts'

@@ -13,10 +13,11 @@
  * PRESSURE-5 Blocking publishers frees only the memory of messages. A vhost that causes a shortage with consumers or
  *   definitions has its shares reduced, but has no alarm unless its messages take memory too.
  */
-import type { VhostUse } from '@warren/broker'
+
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Clock, Log } from '@warren/kernel'
 import { hasCapability } from '@warren/model'
+import type { VhostUse } from '@warren/resources'
 import type { Broker } from './broker.ts'
 import type { AlarmKind } from './node/alarms.ts'
 

@@ -4,15 +4,7 @@
  */
 
 import { Authenticator, FailedLogins, UNRESTRICTED } from '@warren/auth'
-import {
-  type ConfirmParts,
-  ConnectionLimiter,
-  type FlowGate,
-  NodeMemory,
-  type QueueHandle,
-  RouteCache,
-  Turn,
-} from '@warren/broker'
+import { type ConfirmParts, type QueueHandle, RouteCache, Turn } from '@warren/broker'
 import type { MetadataAccess, ProposeDone, Unavailable } from '@warren/cluster'
 import { ByteWriter, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
 import {
@@ -27,6 +19,7 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import { type Command, delayOf, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
+import { ConnectionLimiter, type FlowGate, NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
 import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import type { Broker } from '../src/broker.ts'

@@ -3,15 +3,8 @@
  * its part, and removes the logs that the node no longer needs.
  */
 
-import type {
-  CacheHolder,
-  FutureStream,
-  Stream,
-  StreamDamageFacts,
-  StreamPlugin,
-  StreamPluginHost,
-} from '@warren/broker'
-import { VhostLeases, writeConsumerFacts } from '@warren/broker'
+import type { FutureStream, Stream, StreamDamageFacts, StreamPlugin, StreamPluginHost } from '@warren/broker'
+import { writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import {
@@ -23,6 +16,8 @@ import {
   type MetadataEvent,
   type QueueRecord,
 } from '@warren/model'
+import type { CacheHolder } from '@warren/resources'
+import { VhostLeases } from '@warren/resources'
 import { type QueueIdentity, salvageTarget } from '@warren/salvage'
 import type { LogVerification } from '@warren/storage'
 import { LargeReads } from './access/large-reads.ts'

@@ -11,7 +11,6 @@ import type {
   CoordinatorLink,
   CoordinatorListener,
   DeleteOptions,
-  FlowGate,
   GotMessage,
   OffsetSpec,
   PublisherClaimant,
@@ -27,6 +26,7 @@ import { deletionResult, failPart, readConsumerFacts } from '@warren/broker'
 import { ByteReader, type ChunkCrc32, chunkEntries, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type LogIndex, type MessageRef, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStandbyOf, type QueueRecord } from '@warren/model'
+import type { FlowGate } from '@warren/resources'
 import type { StreamTracking } from '@warren/storage'
 import type { LargeReads } from './access/large-reads.ts'
 import { LeaderLink } from './access/leader-link.ts'

@@ -2,11 +2,12 @@
 
 import { crc32 } from 'node:zlib'
 import type { ChunkListener, Stream } from '@warren/broker'
-import { NodeMemory, SlowPeers } from '@warren/broker'
+import { SlowPeers } from '@warren/broker'
 import type { ProposeDone } from '@warren/cluster'
 import { ChunkBuilder, chunkBytes, chunkEndOffset, EntryCursor, type TrackingEntry } from '@warren/codec'
 import { SILENT_LOG } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
+import { NodeMemory } from '@warren/resources'
 import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { StreamNetwork } from '../src/protocol/stream-network.ts'

@@ -1,10 +1,11 @@
 /** Real stream directories on memory disks, with scripted metadata and lanes. The tests ask for the marks themselves. */
 import { crc32 } from 'node:zlib'
-import { type MarkReport, NodeMemory, StandbySyncRate, type StreamPluginHost, Turn } from '@warren/broker'
+import { type MarkReport, StandbySyncRate, type StreamPluginHost, Turn } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import { type Log, present, RefusalRecorder, SILENT_LOG } from '@warren/kernel'
 import { INITIAL_SITES } from '@warren/model'
+import { NodeMemory } from '@warren/resources'
 import { type Fake, fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { StreamGroups } from '../src/groups/stream-groups.ts'
 import { readRange } from '../src/replica/read-range.ts'

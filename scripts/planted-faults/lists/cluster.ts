@@ -56,7 +56,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     ],
     'delivers-unsafe-ids': ['this.#mayMoveWithIds(this.#deduplication)', 'false', 'FORWARD-7'],
   }),
-  ...faultsIn('disk-pause', 'packages/broker/src/commits/prepared-part.ts', PAUSE_TEST, {
+  ...faultsIn('disk-pause', 'packages/transactions/src/commits/prepared-part.ts', PAUSE_TEST, {
     'commits-before-the-definition': ['addsMessages && !queue.isStored', 'false', 'DRIVER-8'],
   }),
   ...faultsIn('disk-pause', 'packages/broker/src/queues/mirror/sync-set-changes.ts', PAUSE_TEST, {

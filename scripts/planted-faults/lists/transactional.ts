@@ -11,8 +11,8 @@ const GROUP_TEST = 'packages/amqp/src/channel/publishing/group-commit.test.ts'
 const CONCURRENT_TEST = 'packages/amqp/src/channel/publishing/concurrent-commits.test.ts'
 const GROUPS = 'packages/streams/src/groups'
 const BACKUP_TEST = 'packages/backup/src/backup.test.ts'
-const COMMITS = 'packages/broker/src/commits'
-const FOLDER = 'packages/broker/src/transactional-exchange'
+const COMMITS = 'packages/transactions/src/commits'
+const FOLDER = 'packages/transactions/src/transactional-exchange'
 
 export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
@@ -205,7 +205,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/forgets-a-decision-before-its-messages',
     rules: ['TRANSACTION-3'],
-    file: 'packages/broker/src/transactional-exchange/transaction-table.ts',
+    file: 'packages/transactions/src/transactional-exchange/transaction-table.ts',
     original: 'decision.open > 0',
     faulty: 'false',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -213,7 +213,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/continues-a-batch-after-a-failure',
     rules: ['TARGET-2'],
-    file: 'packages/broker/src/transactional-exchange/target-feed.ts',
+    file: 'packages/transactions/src/transactional-exchange/target-feed.ts',
     original: 'if (hasFailed) return false',
     faulty: '',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -221,7 +221,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/floor-passes-unconfirmed-messages',
     rules: ['TARGET-1'],
-    file: 'packages/broker/src/transactional-exchange/target-feed.ts',
+    file: 'packages/transactions/src/transactional-exchange/target-feed.ts',
     original: 'batch[0]?.sequence',
     faulty: 'batch.at(-1)?.sequence',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -229,7 +229,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/new-leader-repeats-sequences',
     rules: ['RELEASE-4'],
-    file: 'packages/broker/src/transactional-exchange/releaser.ts',
+    file: 'packages/transactions/src/transactional-exchange/releaser.ts',
     original: 'baseIndexOf(queue.record)',
     faulty: '1',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -237,14 +237,14 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'transactional/deletes-a-plan-before-its-messages',
     rules: ['RELEASE-3'],
-    file: 'packages/broker/src/transactional-exchange/releaser.ts',
+    file: 'packages/transactions/src/transactional-exchange/releaser.ts',
     original: 'for (const { key } of finished)',
     faulty: 'for (const { key } of [...finished, ...this.#unsent])',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
   },
   {
     name: 'transactional/drops-a-message-without-a-read-barrier',
-    file: 'packages/broker/src/transactional-exchange/releaser.ts',
+    file: 'packages/transactions/src/transactional-exchange/releaser.ts',
     original: 'isFresh || routes.every',
     faulty: 'true || routes.every',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',
@@ -252,7 +252,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/reports-an-absence-before-it-is-safe',
     rules: ['SERVE-2'],
-    file: 'packages/broker/src/commits/commit-server.ts',
+    file: 'packages/transactions/src/commits/commit-server.ts',
     original: 'queue.whenStored((isSafe) => done(isSafe ? answer : UNKNOWN))',
     faulty: 'done(answer)',
     test: 'packages/amqp/src/channel/publishing/atomic-commit.test.ts',
@@ -260,7 +260,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/begins-an-attempt-of-an-earlier-epoch',
     rules: ['SERVE-3'],
-    file: 'packages/broker/src/commits/commit-server.ts',
+    file: 'packages/transactions/src/commits/commit-server.ts',
     original: 'request.epoch !== queue.epoch',
     faulty: 'false',
     test: 'packages/amqp/src/channel/publishing/atomic-commit.test.ts',
@@ -268,7 +268,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/delivers-a-part-before-it-is-safe',
     rules: ['PART-3'],
-    file: 'packages/broker/src/commits/prepared-part.ts',
+    file: 'packages/transactions/src/commits/prepared-part.ts',
     original: 'if (indexes.length === 0) return\n    const first',
     faulty: 'if (indexes.length >= 0) return\n    const first',
     test: `${COMMITS}/prepared-part.test.ts`,
@@ -276,7 +276,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/publishes-to-a-stream-before-the-decision',
     rules: ['STAGED-1'],
-    file: 'packages/broker/src/commits/staged-commit.ts',
+    file: 'packages/transactions/src/commits/staged-commit.ts',
     original: "kind === 'stream' || this.#isLarge",
     faulty: 'this.#isLarge',
     test: STAGED_TEST,
@@ -284,7 +284,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/stages-without-asking-the-targets',
     rules: ['STAGED-2'],
-    file: 'packages/broker/src/commits/staged-commit.ts',
+    file: 'packages/transactions/src/commits/staged-commit.ts',
     original: "if (target.kind !== 'stream') staged.set(target, demand)",
     faulty: "if (target.kind === 'stream') staged.set(target, demand)",
     test: STAGED_TEST,
@@ -292,7 +292,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/continues-an-abandoned-commit',
     rules: ['STAGED-3'],
-    file: 'packages/broker/src/commits/staged-commit.ts',
+    file: 'packages/transactions/src/commits/staged-commit.ts',
     original: 'isFirst: at === 0',
     faulty: 'isFirst: true',
     test: STAGED_TEST,
@@ -300,7 +300,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   {
     name: 'commits/succeeds-before-the-release',
     rules: ['STAGED-4'],
-    file: 'packages/broker/src/commits/staged-commit.ts',
+    file: 'packages/transactions/src/commits/staged-commit.ts',
     original: 'this.#awaitRelease(queue)',
     faulty: 'this.#done(outcome)',
     test: STAGED_TEST,
@@ -327,16 +327,16 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     'decides-after-refusing-an-inquiry': [' && this.#refusedTicks.has(key)', ' && false', 'SERVE-5'],
     'refuses-an-inquiry-for-a-later-epoch': ['epoch > queue.epoch', 'false', 'SERVE-5'],
   }),
-  ...faultsIn('commits', 'packages/broker/src/transactional-exchange/staged-message.ts', STAGED_TEST, {
+  ...faultsIn('commits', 'packages/transactions/src/transactional-exchange/staged-message.ts', STAGED_TEST, {
     'releases-by-name': ['uid === undefined ? metadata', 'true ? metadata', 'STAGED-5'],
   }),
   ...faultsIn('commits', `${COMMITS}/staged-commit.ts`, LARGE_TEST, {
     'stages-a-decision-only': [' || isDecision(target)', '', 'STAGED-6'],
   }),
-  ...faultsIn('commits', 'packages/broker/src/transactional-exchange/target-feed.ts', LARGE_TEST, {
+  ...faultsIn('commits', 'packages/transactions/src/transactional-exchange/target-feed.ts', LARGE_TEST, {
     'discards-a-staged-replacement': ['& HEAD_REPLACES) !== 0', '& HEAD_REPLACES) < 0'],
   }),
-  ...faultsIn('commits', 'packages/broker/src/transactional-exchange/exchange-transactions.ts', BACKUP_TEST, {
+  ...faultsIn('commits', 'packages/transactions/src/transactional-exchange/exchange-transactions.ts', BACKUP_TEST, {
     'abandons-a-restored-commit': ['!this.stored.hasRestoredTargets(first)', 'true'],
   }),
   ...faultsIn('commits', 'packages/backup/src/node/backup-service.ts', BACKUP_TEST, {
@@ -355,7 +355,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   ),
   {
     name: 'transactional/drops-despite-retain-dropped',
-    file: 'packages/broker/src/transactional-exchange/releaser.ts',
+    file: 'packages/transactions/src/transactional-exchange/releaser.ts',
     original: '[] : [kept.uid]',
     faulty: '[] : []',
     test: 'packages/amqp/src/channel/publishing/transactional.test.ts',

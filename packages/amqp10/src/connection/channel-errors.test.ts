@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test, vi } from 'vitest'
 import { described, encode } from '../../test-support/test-client.ts'
 import { Code } from '../frames/performatives.ts'

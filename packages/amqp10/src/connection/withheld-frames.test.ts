@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { ABSENT } from '../frames/delivery-frames.ts'
 import { Code } from '../frames/performatives.ts'

@@ -1,7 +1,7 @@
 /** Checks the hand-written transfer, disposition and flow against rhea, and the framing against any split of the input. */
 
 import { Reader } from '@warren/amqp10-codec'
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import fc from 'fast-check'
 import rheaFrames from 'rhea/lib/frames.js'
 import rheaMessage from 'rhea/lib/message.js'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/test-client.ts'
 import { ABSENT, Transfer } from '../frames/delivery-frames.ts'

@@ -1,5 +1,5 @@
-import { NodeMemory } from '@warren/broker'
 import { ByteWriter } from '@warren/codec'
+import { NodeMemory } from '@warren/resources'
 import { LINK_CREDIT_MAX } from '@warren/session'
 import { describe, expect, test, vi } from 'vitest'
 import { ABSENT } from '../frames/delivery-frames.ts'

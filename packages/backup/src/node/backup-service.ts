@@ -1,10 +1,12 @@
 /** A node's part in backups and restores: it answers the questions of `questions.ts`, and asks them of other nodes. */
-import type { CommitServer, NodeTransactions, QueueDirectory } from '@warren/broker'
+
+import type { QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, type QueueUid, type Timer, type Timers, WorkSource } from '@warren/kernel'
 import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
 import type { RetainedLeader } from '@warren/mqtt-state'
 import { StreamDirectory } from '@warren/streams'
+import type { CommitServer, NodeTransactions } from '@warren/transactions'
 import { decodeRecord, encodeRecord, NO_DATA } from '../format/records.ts'
 import { readEntries } from '../queues/message-entry.ts'
 import { NodeSnapshot } from '../queues/node-snapshot.ts'

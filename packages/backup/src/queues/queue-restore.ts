@@ -3,7 +3,7 @@
  * them once: deduplication or a length limit would lose them. `restore-notes.ts` has the invariants.
  */
 
-import type { ExchangeTransactions, QueueDirectory, QueueSafety, RestoreSink } from '@warren/broker'
+import type { QueueDirectory, QueueSafety, RestoreSink } from '@warren/broker'
 import { NOTES, parseProgress, progressText } from '@warren/broker'
 import {
   type Clock,
@@ -22,6 +22,7 @@ import { isBelowMinimum, QUEUE_TYPES, roleOf } from '@warren/model'
 import type { RetainedIndex } from '@warren/mqtt-state'
 import { hasSessionOwner } from '@warren/mqtt-state'
 import { MESSAGE_REDELIVERED } from '@warren/queue'
+import type { ExchangeTransactions } from '@warren/transactions'
 import type { MessageEntry } from './message-entry.ts'
 import { RetainedMerge } from './retained-merge.ts'
 

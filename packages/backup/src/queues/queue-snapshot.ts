@@ -4,7 +4,7 @@
  */
 
 import type { DepartureQueue, SnapshotSource, TtlEras, Turn } from '@warren/broker'
-import { NOTES, queuesOf, withUnstaged } from '@warren/broker'
+import { NOTES } from '@warren/broker'
 import { ByteWriter, readRetainedStamp, withoutRetainedStamp } from '@warren/codec'
 import {
   fail,
@@ -19,6 +19,7 @@ import {
 import { COMMIT_QUEUE, isDelayQueue, isTransactionQueue, type Metadata } from '@warren/model'
 import { type DeadEnding, type Ending, isDeadEnding } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
+import { queuesOf, withUnstaged } from '@warren/transactions'
 import { type EntryDetails, writeEntry } from './message-entry.ts'
 import {
   type ReceivedByTargets,

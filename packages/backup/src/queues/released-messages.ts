@@ -4,9 +4,10 @@
  */
 
 import type { DepartureQueue, NotingQueue } from '@warren/broker'
-import { idNotes, idOfNote, NOTES, readPlan, SEQUENCE_SCOPE } from '@warren/broker'
+import { idNotes, idOfNote, NOTES, SEQUENCE_SCOPE } from '@warren/broker'
 import type { LogIndex, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
+import { readPlan } from '@warren/transactions'
 
 /** By sender: a target has every sequence below `floor`, and those in `above`. */
 export type ReceivedSequences = Readonly<Record<string, { readonly floor: number; readonly above: readonly number[] }>>

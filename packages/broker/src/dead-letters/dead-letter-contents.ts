@@ -6,10 +6,8 @@
 
 import type { LogIndex, Position } from '@warren/kernel'
 import { type Endings, metaBytes } from '@warren/queue'
+import type { Account, GateWaiter, Lease } from '@warren/resources'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
-import type { GateWaiter } from '../flow-gate.ts'
-import type { Account } from '../memory/account.ts'
-import type { Lease } from '../memory/lease.ts'
 import { BodyCopy } from '../publishing/body-copy.ts'
 
 const AHEAD = 128

@@ -1,9 +1,9 @@
 import { messageMeta } from '@warren/queue'
+import { NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
-import { NodeMemory } from '../memory/node-memory.ts'
 import { DeadLetterContents } from './dead-letter-contents.ts'
 
 /** Messages that are this many bytes apart in the log are read individually. */

@@ -1,8 +1,8 @@
 import { contentFrontEnd } from '@warren/codec'
+import { NodeMemory } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
 import { expect, test } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
-import { NodeMemory } from '../memory/node-memory.ts'
 import { BodyCopy } from './body-copy.ts'
 
 test.each([

@@ -7,9 +7,8 @@
  */
 
 import { contentFrontEnd } from '@warren/codec'
+import type { Account, Lease } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
-import type { Account } from '../memory/account.ts'
-import type { Lease } from '../memory/lease.ts'
 
 /** A smaller message shares a page of the log, so the log cannot adopt its memory. */
 const LARGE_BYTES_MIN = 65_536

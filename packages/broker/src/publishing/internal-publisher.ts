@@ -23,10 +23,9 @@ import {
   WORK,
 } from '@warren/kernel'
 import { hasCapability, INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
+import type { Account, FlowGate } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { PartFailure } from '../confirm-parts.ts'
-import type { FlowGate } from '../flow-gate.ts'
-import type { Account } from '../memory/account.ts'
 import { acceptedHeaders, routingSource, takeContent } from '../take-content.ts'
 import { COPY_STEP_BYTES } from './body-copy.ts'
 import type { Forwarded } from './forwarded-message.ts'

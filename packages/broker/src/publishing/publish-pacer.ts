@@ -4,7 +4,7 @@
  * still goes to all its targets, at most a slice of them per turn (INTERNAL-1).
  */
 import type { Scheduler } from '@warren/kernel'
-import { FlowGate } from '../flow-gate.ts'
+import { FlowGate } from '@warren/resources'
 
 export class PublishPacer {
   readonly #scheduler: Scheduler

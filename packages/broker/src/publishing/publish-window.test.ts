@@ -1,6 +1,6 @@
 import { MessageRef } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 import { expect, test } from 'vitest'
-import { FlowGate } from '../flow-gate.ts'
 import { PublishWindow } from './publish-window.ts'
 
 /** A window of three publishes and 100 bytes. Its publishes are numbered from 1. */

@@ -3,8 +3,8 @@
  * outcome once, and has no capacity while a limit is reached or a target's gate is shut.
  */
 import type { MessageRef } from '@warren/kernel'
+import type { FlowGate, GateWaiter } from '@warren/resources'
 import type { ConfirmParts, PartFailure } from '../confirm-parts.ts'
-import type { FlowGate, GateWaiter } from '../flow-gate.ts'
 
 /** `MessageDispatcher.publish` for given targets. */
 export type Dispatch = (message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number) => FlowGate | undefined

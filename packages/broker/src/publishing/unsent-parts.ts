@@ -7,11 +7,9 @@
 import { contentFrontEnd } from '@warren/codec'
 import { copyUnits, type Scheduler, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Account, FlowGate, Lease } from '@warren/resources'
+import { isTransitFull } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
-import type { FlowGate } from '../flow-gate.ts'
-import type { Account } from '../memory/account.ts'
-import type { Lease } from '../memory/lease.ts'
-import { isTransitFull } from '../memory/transit-memory.ts'
 import { BodyCopy } from './body-copy.ts'
 
 export interface UnsentPart {

@@ -4,8 +4,8 @@
  */
 import { type MessageRef, NO_TTL } from '@warren/kernel'
 import { isDelayQueue } from '@warren/model'
+import type { FlowGate } from '@warren/resources'
 import { type ConfirmParts, SplitPublish } from '../confirm-parts.ts'
-import type { FlowGate } from '../flow-gate.ts'
 import type { MessageDispatcher, QueueHandle, RunSource } from '../queues/directory/message-dispatcher.ts'
 
 /** Whether `publishDelayed` needs the message's delay (`MessageDispatcher.delayFor`). */

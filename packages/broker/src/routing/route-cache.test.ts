@@ -1,9 +1,9 @@
 import { UNRESTRICTED } from '@warren/auth'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { metadataWithQueue } from '../../test-support/queue-fakes.ts'
-import { NodeMemory } from '../memory/node-memory.ts'
 import { RouteCache, UnopenedQueues } from './route-cache.ts'
 
 function open(isShared = false) {

@@ -21,8 +21,8 @@ import {
   type QueueRecord,
   type RouteOutcome,
 } from '@warren/model'
+import type { Account, CacheHolder } from '@warren/resources'
 import { LRUCache } from 'lru-cache'
-import type { Account, CacheHolder } from '../memory/account.ts'
 import type { QueueHandle } from '../queues/directory/message-dispatcher.ts'
 import { isAnyTraced } from '../tracing/traced-publish.ts'
 import { isReplyName } from './reply-names.ts'

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { Readable } from 'node:stream'
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { RequestBodies } from './request-body.ts'
 

@@ -1,8 +1,8 @@
 /** Reads a request body within its size limit and parses it as JSON. */
 import type { IncomingMessage } from 'node:http'
-import { type Account, type Lease, memoryRefusalText } from '@warren/broker'
 import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
+import { type Account, type Lease, memoryRefusalText } from '@warren/resources'
 import { badRequest, HttpError } from './http-error.ts'
 
 export type JsonObject = { readonly [name: string]: Json }

@@ -1,7 +1,7 @@
 /** The copies of wills in a cluster of one node, which has no backup. Each is a note of the node in the message log. */
 
-import type { Lease } from '@warren/broker'
 import type { VhostName } from '@warren/kernel'
+import type { Lease } from '@warren/resources'
 import type { BrokerContext } from '@warren/session'
 
 const NOTE_PREFIX = 'will '

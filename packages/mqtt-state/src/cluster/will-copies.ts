@@ -2,10 +2,11 @@
  * Keeps a copy of each of this node's wills on its backup, or in its message log if the cluster has one node. It also
  * holds the copies of the nodes whose backup this one is. The rules are in wills.ts.
  */
-import type { Lease } from '@warren/broker'
+
 import { BatchedRequest } from '@warren/cluster'
 import type { NodeId, UserName } from '@warren/kernel'
 import { groupNodes, nodeGroupCount } from '@warren/model'
+import type { Lease } from '@warren/resources'
 import type { BrokerContext } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { hasRunEnded, type NodeRun, ownRun } from './node-run.ts'

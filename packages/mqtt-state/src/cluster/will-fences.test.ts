@@ -1,6 +1,6 @@
-import { NodeMemory } from '@warren/broker'
 import { withMqttOrigin } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { contentOf, messageOf } from '../../../broker/test-support/queue-fakes.ts'

@@ -10,9 +10,10 @@
  * So `connectedMs` is in cluster time: each takeover advances the nodes' time to that of the node that is furthest ahead.
  */
 
-import type { Account, ExtensionListener, Lease } from '@warren/broker'
+import type { ExtensionListener } from '@warren/broker'
 import { readMqttOrigin } from '@warren/codec'
 import type { Clock, MessageRef } from '@warren/kernel'
+import type { Account, Lease } from '@warren/resources'
 
 /** An entry lasts for one to two periods. A will is sent for at most 20 s, and then waits in a buffer for at most 15 s. */
 export const WILL_FENCE_MS = 60_000

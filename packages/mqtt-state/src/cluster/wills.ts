@@ -23,11 +23,11 @@
  */
 
 import { type Principal, UNRESTRICTED } from '@warren/auth'
-import type { Lease } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import { withMqttOrigin } from '@warren/codec'
 import { assert, type Timer, type UserName } from '@warren/kernel'
 import { hasCapability, type MemberRecord } from '@warren/model'
+import type { Lease } from '@warren/resources'
 import { type BrokerContext, Grants, interceptIncoming, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
 import { MqttPermissions, type PublishDecision } from '../rules/permissions.ts'

@@ -2,8 +2,9 @@
  * The messages that wait for the MQTT clients of one node. A waiting message is a reference to the message log, so its
  * body is held once and can be paged out. Clients that receive it on the same terms also share the object.
  */
-import type { Account, Lease, MemoryRefusal } from '@warren/broker'
+
 import { type Clock, NO_TTL, type Position, type VhostName } from '@warren/kernel'
+import type { Account, Lease, MemoryRefusal } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import { storeContent } from '../leader/store-content.ts'
 import type { Qos } from '../rules/contract.ts'

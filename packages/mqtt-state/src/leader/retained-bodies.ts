@@ -3,10 +3,10 @@
  * and is then held in the message log, so that any number of subscribers share it and it can be paged out.
  */
 
-import type { Account, CacheHolder } from '@warren/broker'
 import type { Answered } from '@warren/cluster'
 import { MqttContent } from '@warren/codec'
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
+import type { Account, CacheHolder } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { FetchedMessage, RetainedLeader } from './retained-leader.ts'
 import { storeContent } from './store-content.ts'

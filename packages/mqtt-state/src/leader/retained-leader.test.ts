@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test, vi } from 'vitest'
 import { fakeRetainedQueue, retainedMessage } from '../../test-support/fake-retained-queue.ts'
 import { RetainedLeader } from './retained-leader.ts'

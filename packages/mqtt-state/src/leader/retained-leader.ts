@@ -1,14 +1,7 @@
 /** Answers questions about the retained MQTT messages whose queue this node leads, and removes replaced and expired ones. */
 
 import type { PeekedMessage, QueueDirectory } from '@warren/broker'
-import {
-  type BrowsableQueue,
-  guardAdmission,
-  memoryRefusalText,
-  NOTES,
-  type QueueSafety,
-  VhostLeases,
-} from '@warren/broker'
+import { type BrowsableQueue, guardAdmission, NOTES, type QueueSafety } from '@warren/broker'
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { RetainedStamp } from '@warren/codec'
 import {
@@ -21,6 +14,7 @@ import {
   WORK,
 } from '@warren/kernel'
 import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { memoryRefusalText, VhostLeases } from '@warren/resources'
 import { expiryOf, longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
 import { type RetainedLimits, RetainedQuota } from './retained-quota.ts'
 

@@ -1,7 +1,7 @@
 /** Checks the codec against mqtt-packet, and the text check against Node's. */
 
 import { isUtf8 } from 'node:buffer'
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import fc from 'fast-check'
 import mqttPacket from 'mqtt-packet'
 import { expect, test } from 'vitest'

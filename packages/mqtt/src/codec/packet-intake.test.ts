@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test, vi } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { PacketIntake } from './packet-intake.ts'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test, vi } from 'vitest'
 import { RecordedOutput, readerOf, reasonOf } from '../../test-support/packet-fields.ts'
 import { Reason } from '../codec/mqtt-error.ts'

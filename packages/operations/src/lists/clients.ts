@@ -1,8 +1,9 @@
 /** Lists the connections, channels, consumers and counters of all nodes, and closes a connection on its node. */
 
-import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount, OwnerUsage } from '@warren/broker'
+import type { ChannelConsumerFacts, ChannelFacts, ConnectionFacts, ExchangeCount } from '@warren/broker'
 import { assertNever, ITEM_US, ok, type QueueName, type VhostName } from '@warren/kernel'
 import type { Json } from '@warren/model'
+import type { OwnerUsage } from '@warren/resources'
 import { z } from 'zod'
 import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'

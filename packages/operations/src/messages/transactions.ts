@@ -1,5 +1,5 @@
 /** Lists, shows and decides the pending transactions of a transactional exchange, on the leader of its internal queue. */
-import type { ExchangeTransactions } from '@warren/broker'
+
 import { type LogIndex, ok, type QueueUid } from '@warren/kernel'
 import {
   type ExchangeRecord,
@@ -8,6 +8,7 @@ import {
   type QueueRecord,
   transactionQueueName,
 } from '@warren/model'
+import type { ExchangeTransactions } from '@warren/transactions'
 import { z } from 'zod'
 import type { AppControl } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'

@@ -9,7 +9,6 @@ import type {
   FutureStream,
   LeaderQueue,
   MessagePeek,
-  NodeMemory,
   ObservedQueue,
   PeerLatenessFacts,
   QueueConsumerFacts,
@@ -37,6 +36,7 @@ import type {
   QueueType,
   UserRecord,
 } from '@warren/model'
+import type { NodeMemory } from '@warren/resources'
 import type { SavedMessages } from '@warren/salvage'
 import type { Broker, RaisedVhostAlarm } from '@warren/session'
 import type { CarriedReport, Dialer, FederationLinkStatus, ShovelStatus } from '@warren/shovel'

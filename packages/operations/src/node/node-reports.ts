@@ -11,14 +11,13 @@ import type {
   QueueTrend,
   QueueWaits,
   RecentRates,
-  TransactionSummary,
-  TransactionTotals,
 } from '@warren/broker'
 import type { Duplicate, SettingDifference } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { MqttCounts } from '@warren/mqtt-state'
 import type { ProtocolSums } from '@warren/session'
+import type { TransactionSummary, TransactionTotals } from '@warren/transactions'
 
 /** One node's view of the cluster. */
 export type NodeView = {

@@ -1,6 +1,6 @@
 /** The memory account of a broker in this process, as its clients and its operator see it. */
 import { once } from 'node:events'
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'

@@ -1,12 +1,12 @@
 /** The conditions of a node group that only a started first node can check. Each throws a text for the operator. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { MEMORY_USES } from '@warren/broker'
 import type { Peer } from '@warren/cluster'
 import type { Address, Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { additionalNodeName } from '@warren/kernel'
 import { flagFor, hasCapability, type Metadata } from '@warren/model'
 import { accepts } from '@warren/platform'
+import { MEMORY_USES } from '@warren/resources'
 import { WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
 
 /** Kubernetes can cache the absence of a new pod's name for 30 seconds. */

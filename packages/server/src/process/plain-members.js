@@ -18,6 +18,7 @@ const MESSAGE_PATH = [
   'mqtt/src/',
   'mqtt-state/src/',
   'queue/src/',
+  'resources/src/',
   'rpc/src/(?:lanes|streams)/',
   'server/src/(?:lifecycle/fence|listeners/(?:socket-transport|tcp-listener))',
   'session/src/',
@@ -25,6 +26,7 @@ const MESSAGE_PATH = [
   'storage/src/',
   'stream-protocol/src/',
   'streams/src/',
+  'transactions/src/',
 ]
 
 export const MESSAGE_PATH_FILE = new RegExp(`/packages/(?:${MESSAGE_PATH.join('|')})[\\w/-]*\\.ts$`)

@@ -1,5 +1,5 @@
-import { NodeMemory } from '@warren/broker'
 import { longstr } from '@warren/codec'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { bind, currentCluster, declareQueue, hare, toQueue } from '../../../model/src/metadata.arbitrary.ts'
 import { DefinitionMemory, definitionMemoryFilter } from './definition-memory.ts'

@@ -10,7 +10,7 @@
  * DEFINITIONS-5 The state that a node keeps for the queues of other nodes cannot be refused, and grows only with the
  *   number of queues. So a vhost that has used up that share may add no definition.
  */
-import { type Account, type Lease, VhostLeases } from '@warren/broker'
+
 import type { ProposalFilter, ProposeOutcome } from '@warren/cluster'
 import { fail, type Timers } from '@warren/kernel'
 import {
@@ -20,6 +20,7 @@ import {
   DefinitionTotals,
   type Metadata,
 } from '@warren/model'
+import { type Account, type Lease, VhostLeases } from '@warren/resources'
 
 /** Administrators can always create users and vhosts within this part of the share, whatever the vhosts hold. */
 const CLUSTER_WIDE_RESERVE = 1 / 16

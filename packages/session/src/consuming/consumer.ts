@@ -1,9 +1,10 @@
 /** One subscription of a channel: it receives from the queue as a `ConsumerSink` and passes on to a `DeliverySink`. */
 
-import type { CancelReason, ConsumerHandle, ConsumerSink, Lease, QueueHandle } from '@warren/broker'
+import type { CancelReason, ConsumerHandle, ConsumerSink, QueueHandle } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { MemberRecord, QueueRecord } from '@warren/model'
+import type { Lease } from '@warren/resources'
 import type { EntrySink, StreamMessage } from '@warren/streams'
 import type { TimeoutSetting } from '../node/session-error.ts'
 import type { Deliveries, DeliverySource } from './deliveries.ts'

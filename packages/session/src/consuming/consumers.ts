@@ -1,14 +1,6 @@
 /** The consumers of one channel: subscribing, cancelling, polling and prefetch limits, with RabbitMQ 3.10's checks. */
 
-import type {
-  CancelReason,
-  ConsumeOptions,
-  ConsumerHandle,
-  GotMessage,
-  MemoryRefusal,
-  QueueError,
-  QueueHandle,
-} from '@warren/broker'
+import type { CancelReason, ConsumeOptions, ConsumerHandle, GotMessage, QueueError, QueueHandle } from '@warren/broker'
 import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, present, type Result } from '@warren/kernel'
 import {
@@ -22,6 +14,7 @@ import {
   roleOf,
   SELECTOR_ARGUMENT,
 } from '@warren/model'
+import type { MemoryRefusal } from '@warren/resources'
 import { heapBytesOf } from '../node/heap-bytes.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'
 import { isReplaced, openQueue, queueRefusal } from '../requests/access.ts'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test, vi } from 'vitest'
 import { openScripted, QUORUM, STREAM } from '../../test-support/scripted-node.ts'
 import { Consumer } from './consumer.ts'

@@ -12,17 +12,16 @@
  */
 
 import {
-  type Account,
   contentMessageId,
   type GotMessage,
   isRequeue,
-  type Lease,
   type QueueHandle,
   requeueKindOf,
   type SettleOutcome,
 } from '@warren/broker'
 import { contentWithFront } from '@warren/codec'
 import { assert, type LogIndex, MinHeap, present, type QueueUid, type Scheduler } from '@warren/kernel'
+import type { Account, Lease } from '@warren/resources'
 import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'

@@ -1,8 +1,9 @@
 /** Reads the ready messages of a queue page by page, without removing them. This node applies the selector. */
 import { ContentMatcher, type MessageFilter, parseJmsSelector, selectorBytes } from '@warren/amqp10-codec'
-import type { BrowsedPage, Lease } from '@warren/broker'
+import type { BrowsedPage } from '@warren/broker'
 import { scanUnits, WORK } from '@warren/kernel'
 import { SELECTOR_ARGUMENT } from '@warren/model'
+import type { Lease } from '@warren/resources'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { browseQueue } from '../topology/lookups.ts'

@@ -1,22 +1,13 @@
 /** The state that the connections and channels of one node share. `Broker` creates it. */
 
 import type { AuthChain, Authenticator, FailedLogins, NoteLogin, Principal } from '@warren/auth'
-import type {
-  Account,
-  Committer,
-  ConnectionLimiter,
-  MessageDispatcher,
-  PublishMeters,
-  QueueDirectory,
-  RouteCache,
-  ScheduleRequests,
-  Tracer,
-  Turn,
-} from '@warren/broker'
+import type { MessageDispatcher, QueueDirectory, RouteCache, ScheduleRequests, Tracer, Turn } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import type { ByteWriter, Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, Random, RefusalRecorder, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { Account, ConnectionLimiter, PublishMeters } from '@warren/resources'
 import type { StreamConsumers, StreamGroups } from '@warren/streams'
+import type { Committer } from '@warren/transactions'
 import type { EventExchange } from '../events/event-exchange.ts'
 import type { Firehose } from '../events/firehose.ts'
 import type { Alarms } from './alarms.ts'

@@ -4,7 +4,7 @@
  * channel and never stored. The address contains the node's id and a secret random part.
  */
 
-import { type FlowGate, REPLY_NAME_PREFIX } from '@warren/broker'
+import { REPLY_NAME_PREFIX } from '@warren/broker'
 import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
 import {
   type Brand,
@@ -18,6 +18,7 @@ import {
   type Secrets,
 } from '@warren/kernel'
 import { hasCapability } from '@warren/model'
+import type { FlowGate } from '@warren/resources'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
 import { LargeReplies } from './replies/large-replies.ts'

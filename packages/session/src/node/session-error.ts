@@ -1,10 +1,10 @@
 /** Every reason for which a session refuses a request or ends a channel. Each protocol maps them to its own codes. */
 
 import type { Permission } from '@warren/auth'
-import type { MemoryRefusal } from '@warren/broker'
 import type { DecodeError, FieldValue } from '@warren/codec'
 import { type Cause, InvariantError } from '@warren/kernel'
 import type { DomainError, QueueRecord } from '@warren/model'
+import type { MemoryRefusal } from '@warren/resources'
 
 export type SessionError = DomainError | ConnectionError | QueueRequestError | PublishError | ConsumeError
 

@@ -1,4 +1,5 @@
-import { type FlowGate, Turn } from '@warren/broker'
+import { Turn } from '@warren/broker'
+import type { FlowGate } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from './confirm-tracker.ts'

@@ -11,8 +11,9 @@
  * only: after a crash, the client republishes its unconfirmed messages.
  */
 
-import { type ConfirmParts, FlowGate, type PartFailure, type Turn, type TurnMember } from '@warren/broker'
+import type { ConfirmParts, PartFailure, Turn, TurnMember } from '@warren/broker'
 import { assert } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 import type { ChannelHost } from '../requests/channel-scope.ts'
 
 const SLOTS_INITIAL = 16

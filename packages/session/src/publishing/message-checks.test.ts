@@ -1,6 +1,6 @@
-import { NodeMemory } from '@warren/broker'
 import { plainToTable, TABLE_DEPTH_MAX } from '@warren/codec'
 import { REPLY_QUEUE } from '@warren/model'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { contentError, senderSelectedKeys, sizeError } from './message-checks.ts'
 

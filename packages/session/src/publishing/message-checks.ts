@@ -1,7 +1,7 @@
 /** Checks on the address, size and properties of a published message. */
 
 import { disclosure, type Principal } from '@warren/auth'
-import type { Account, Route } from '@warren/broker'
+import type { Route } from '@warren/broker'
 import {
   type BasicProperties,
   erlangBinary,
@@ -12,6 +12,7 @@ import {
 } from '@warren/codec'
 import type { UserName } from '@warren/kernel'
 import { DEFAULT_EXCHANGE_RESOURCE, REPLY_QUEUE } from '@warren/model'
+import type { Account } from '@warren/resources'
 import type { BrokerContext } from '../node/broker-context.ts'
 import { Refusal, type SessionError, sessionErrorOf } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'

@@ -9,7 +9,8 @@
  * PUBLISHRUN-3 Every queue would take each message of a run. `Admission.admitsRun` excludes or applies each rule that
  * reads a message's content, or counts messages.
  */
-import { isTransitFull, type RunSource } from '@warren/broker'
+
+import type { RunSource } from '@warren/broker'
 import {
   bytesEqual,
   FRAME_HEAD_BYTES,
@@ -19,6 +20,7 @@ import {
   readU32,
 } from '@warren/codec'
 import { type MessageRef, WORK } from '@warren/kernel'
+import { isTransitFull } from '@warren/resources'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { sizeError } from './message-checks.ts'
 import { needsExamination } from './special-message.ts'

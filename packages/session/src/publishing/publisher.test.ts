@@ -1,5 +1,5 @@
-import { FlowGate } from '@warren/broker'
 import { contentBitsOffset } from '@warren/codec'
+import { FlowGate } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { openScripted, ScriptedNode } from '../../test-support/scripted-node.ts'
 import { contentOf } from '../../test-support/scripted-queue.ts'

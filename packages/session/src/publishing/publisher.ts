@@ -8,8 +8,6 @@ import {
   type ConfirmParts,
   failPart,
   isHistoryOnly,
-  isTransitFull,
-  type Lease,
   publishDelayed,
   type QueueHandle,
   type Route,
@@ -29,6 +27,7 @@ import {
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
 import { hasCapability } from '@warren/model'
+import { isTransitFull, type Lease } from '@warren/resources'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'

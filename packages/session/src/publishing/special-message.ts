@@ -6,14 +6,12 @@
 
 import { PUBLISHER_HEADER } from '@warren/amqp10-codec'
 import {
-  type CommitPublish,
   expirationAt,
   isAnyDelaying,
   isAnyTraced,
   isReplyName,
   type QueueHandle,
   type Route,
-  readPublish,
   routingPart,
   type TracedPublish,
   tracePublish,
@@ -55,6 +53,7 @@ import {
   transactionOrigin,
   withoutHoldingHeaders,
 } from '@warren/model'
+import { type CommitPublish, readPublish } from '@warren/transactions'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'

@@ -9,21 +9,17 @@
  */
 
 import {
-  type Commit,
-  type CommitOutcome,
-  type CommitPublish,
   contentMessageId,
   isNoneUp,
-  type Lease,
   type QueueHandle,
-  type Removals,
   type Route,
-  readPublish,
   type SettleOutcome,
   type Stream,
 } from '@warren/broker'
 import { assert, MessageRef, NO_TTL, type QueueUid } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord } from '@warren/model'
+import type { Lease } from '@warren/resources'
+import { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from '@warren/transactions'
 import type { Deliveries } from '../consuming/deliveries.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal, type SessionError } from '../node/session-error.ts'

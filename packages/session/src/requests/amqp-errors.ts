@@ -4,9 +4,9 @@
  */
 
 import type { Permission } from '@warren/auth'
-import { memoryRefusalText, neverFitsText } from '@warren/broker'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
 import { type DomainError, domainErrorText, entityText, type QueueRecord, refusedText } from '@warren/model'
+import { memoryRefusalText, neverFitsText } from '@warren/resources'
 import type { SessionError } from '../node/session-error.ts'
 
 type OwnError = Exclude<SessionError, DomainError | { kind: 'malformedContent' | 'unverified' }>

@@ -13,7 +13,7 @@
  */
 
 import { type Principal, SETTLE_ROUNDS_MAX } from '@warren/auth'
-import type { Account, FlowGate, Lease, RouteCache } from '@warren/broker'
+import type { RouteCache } from '@warren/broker'
 import type { ProposeOutcome } from '@warren/cluster'
 import {
   assert,
@@ -29,6 +29,7 @@ import {
   type WorkSource,
 } from '@warren/kernel'
 import { type Command, type CommandOk, SERVER_NAMED_PREFIX } from '@warren/model'
+import type { Account, FlowGate, Lease } from '@warren/resources'
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
 import type { ProtocolCounters } from '../node/broker-counters.ts'

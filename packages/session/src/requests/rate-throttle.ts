@@ -1,5 +1,5 @@
 /** Applies the rate limits of a connection's user and vhost to its publishes, before they are accepted (METER-1). */
-import { FlowGate, limitReachedText, type MeterWaiter, type PublishMeter, type PublishMeters } from '@warren/broker'
+import { FlowGate, limitReachedText, type MeterWaiter, type PublishMeter, type PublishMeters } from '@warren/resources'
 
 interface ThrottledConnection {
   readonly vhost: string

@@ -4,7 +4,6 @@
  */
 
 import { Descriptor, mayHaveHeader, Sections, valueEnd } from '@warren/amqp10-codec'
-import { neverFitsText } from '@warren/broker'
 import {
   entryRecords,
   isSubBatch,
@@ -14,6 +13,7 @@ import {
   unpackSubBatch,
 } from '@warren/codec'
 import { scanUnits } from '@warren/kernel'
+import { neverFitsText } from '@warren/resources'
 import { sizeError } from '../publishing/message-checks.ts'
 import { CLIENT_ID } from '../publishing/message-interceptors.ts'
 import { publisherTags } from '../publishing/special-message.ts'

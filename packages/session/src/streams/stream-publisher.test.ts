@@ -1,4 +1,4 @@
-import { FlowGate } from '@warren/broker'
+import { FlowGate } from '@warren/resources'
 import { subBatch as subBatchOf } from '@warren/testkit/streams'
 import { expect, test } from 'vitest'
 import { ScriptedNode, STREAM } from '../../test-support/scripted-node.ts'

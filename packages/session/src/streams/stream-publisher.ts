@@ -5,15 +5,10 @@
  * then drop the failed entries when the client sends them again.
  */
 
-import {
-  type ConfirmParts,
-  isTransitFull,
-  type PartFailure,
-  type Stream,
-  type StreamPublisherFacts,
-} from '@warren/broker'
+import type { ConfirmParts, PartFailure, Stream, StreamPublisherFacts } from '@warren/broker'
 import { entryRecords } from '@warren/codec'
 import { type Cause, WORK } from '@warren/kernel'
+import { isTransitFull } from '@warren/resources'
 import type { ChannelTotals } from '../node/broker-counters.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { EntryChecker, type EntryProblem } from './entry-checker.ts'

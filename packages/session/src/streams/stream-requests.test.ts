@@ -1,4 +1,4 @@
-import { FlowGate } from '@warren/broker'
+import { FlowGate } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { openScripted, STREAM } from '../../test-support/scripted-node.ts'
 

@@ -2,10 +2,11 @@
  * The part of a channel that works with a stream's entries and chunks instead of messages, for the stream protocol. Its
  * methods are requests of that channel, and follow the same rules.
  */
-import type { ChannelConsumerFacts, Lease, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
+import type { ChannelConsumerFacts, Stream, StreamClientFacts, StreamDone, StreamStatus } from '@warren/broker'
 import type { FieldTable } from '@warren/codec'
 import { type ExchangeName, fail, ok, type QueueName } from '@warren/kernel'
 import { isReservedName, isReservedPublisher, isStream, nodeGroupCount } from '@warren/model'
+import type { Lease } from '@warren/resources'
 import { ChannelTotals } from '../node/broker-counters.ts'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue, queueRefusal } from '../requests/access.ts'

@@ -1,5 +1,5 @@
 /** Workers that do not read their sockets during a job, with real outboxes under the guard. */
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { Alarms } from '../node/alarms.ts'

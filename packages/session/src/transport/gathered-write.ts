@@ -1,5 +1,5 @@
 /** One write of an outbox that alternates between ranges of its buffer and views of large messages. */
-import type { Account } from '@warren/broker'
+import type { Account } from '@warren/resources'
 import type { OutboxPool } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 

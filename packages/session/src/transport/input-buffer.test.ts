@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { InputBuffer } from './input-buffer.ts'
 

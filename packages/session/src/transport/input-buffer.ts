@@ -1,5 +1,5 @@
 /** Input that a protocol has read and cannot process yet. Every byte in it is charged to the connection's account. */
-import type { Account, Lease } from '@warren/broker'
+import type { Account, Lease } from '@warren/resources'
 
 const NO_BYTES = Buffer.alloc(0)
 /** The most that a frame of 1 MiB needs. */

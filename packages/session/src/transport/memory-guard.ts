@@ -28,6 +28,8 @@
  * GUARD-11 Small messages are always read, so their publishers can keep the transit memory used up indefinitely. While
  * only they exceed it, large messages are therefore read in turns, despite GUARD-8.
  */
+
+import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
 import {
   type Account,
   isTransitFull,
@@ -35,8 +37,7 @@ import {
   type MemoryUse,
   memoryRefusalText,
   type Share,
-} from '@warren/broker'
-import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
+} from '@warren/resources'
 import type { Alarms } from '../node/alarms.ts'
 import type { Backpressure } from './outbox.ts'
 import { OUTPUT_BYTES_SMALL, type OutboxPool } from './outbox-pool.ts'

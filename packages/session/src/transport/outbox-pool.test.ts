@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { expect, test } from 'vitest'
 import { OUTPUT_BYTES_LARGE as LARGE, OutboxPool, OUTPUT_BYTES_SMALL as SMALL } from './outbox-pool.ts'
 

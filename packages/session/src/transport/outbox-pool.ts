@@ -6,7 +6,7 @@
  * much more. A large body is sent from where it is stored, and is charged once however many connections wait for it.
  */
 
-import type { Account, Lease, Share } from '@warren/broker'
+import type { Account, Lease, Share } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
 
 /** Fits confirms, heartbeats and a few small deliveries. */

@@ -1,4 +1,5 @@
-import { NodeMemory, Turn } from '@warren/broker'
+import { Turn } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { Outbox, sizeEstimateOf } from './outbox.ts'

@@ -18,7 +18,9 @@
  * if deliveries or other connections wait for its end.
  * OUTBOX-3 The direct writes of one step are limited, so that a huge message to a fast client does not stall the node.
  */
-import type { Account, BodyHolder, Lease, Turn, TurnMember } from '@warren/broker'
+
+import type { BodyHolder, Turn, TurnMember } from '@warren/broker'
+import type { Account, Lease } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
 import { STABLE_CONTENT_BYTES_MIN } from '../node/copy-content.ts'
 import { GatheredWrite } from './gathered-write.ts'

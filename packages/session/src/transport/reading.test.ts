@@ -1,4 +1,4 @@
-import { FlowGate } from '@warren/broker'
+import { FlowGate } from '@warren/resources'
 import { expect, test, vi } from 'vitest'
 import { Reading } from './reading.ts'
 

@@ -1,7 +1,7 @@
 /** Pauses reading from a connection while any hold lasts. Holds are counted, so they are independent of each other. */
 
-import type { FlowGate } from '@warren/broker'
 import { assert } from '@warren/kernel'
+import type { FlowGate } from '@warren/resources'
 import type { ClientTransport } from './transport.ts'
 
 export class Reading {

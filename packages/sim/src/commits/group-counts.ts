@@ -1,5 +1,5 @@
 /** Counts the groups that concurrent commits form on all nodes, so that a test can require them of a workload. */
-import { ALONE_MAX, type GroupCounts } from '@warren/broker'
+import { ALONE_MAX, type GroupCounts } from '@warren/transactions'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 
 /** If this many workers commit at the same moment on the same queues, the last four form a group (GROUPED-1). */

@@ -3,7 +3,6 @@ import {
   type ConfirmParts,
   type ConsumerHandle,
   type ConsumerSink,
-  type FlowGate,
   type PartFailure,
   type QueueHandle,
   takeContent,
@@ -11,6 +10,7 @@ import {
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
 import { type LogIndex, MessageRef, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { FlowGate } from '@warren/resources'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { checkNotPaused } from '../operators/maintenance-operator.ts'

@@ -3,9 +3,10 @@
  * accounts cannot show an object that nobody has charged, so the audit also keeps a weak reference to each connection
  * and queue of the run.
  */
-import type { MemoryUse } from '@warren/broker'
+
 import type { QueueUid } from '@warren/kernel'
 import { MqttService } from '@warren/mqtt-state'
+import type { MemoryUse } from '@warren/resources'
 import { areCollected, findRetained } from '@warren/testkit/heap'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'

@@ -2,10 +2,11 @@
  * The clients of one start of a node: a publisher with confirms and an occasional consumer. They end with the
  * application.
  */
-import { type ConfirmParts, type FlowGate, type PartFailure, takeContent } from '@warren/broker'
+import { type ConfirmParts, type PartFailure, takeContent } from '@warren/broker'
 import { ByteWriter, copyBody, encodeContent } from '@warren/codec'
 import { MessageRef } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { FlowGate } from '@warren/resources'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf, idOf } from '../mirror/checks/message-copy.ts'
 import type { World } from '../world/world.ts'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { sized, streamFrame, u8, u16, u32, u64 } from '@warren/testkit/streams'
 import { expect, test, vi } from 'vitest'
 import { Code } from '../wire/commands.ts'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { sized } from '@warren/testkit/streams'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'

@@ -1,4 +1,4 @@
-import { NodeMemory } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { publishFrame, sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
 import { describe, expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'

@@ -10,8 +10,9 @@
  * LARGEREAD-4 A reader takes a turn before its user asks only while no other reader has or awaits one, and only for a
  * small part of the free share. So the node holds at most one chunk that was read ahead.
  */
-import type { Account } from '@warren/broker'
+
 import type { Timers } from '@warren/kernel'
+import type { Account } from '@warren/resources'
 
 /** A reader keeps a loaded chunk for at least one whole interval between two ticks. */
 const IDLE_TICKS_MAX = 2

@@ -1,8 +1,8 @@
 /** The state that a node's producers share: their memory, and the messages that they hold once for several streams. */
 import { ContentToMessage } from '@warren/amqp10-codec'
-import type { Account, Lease } from '@warren/broker'
 import { ChunkBuilder, FILTER_VALUE_BYTES_MAX, readU32 } from '@warren/codec'
 import type { MessageRef } from '@warren/kernel'
+import type { Account, Lease } from '@warren/resources'
 import { ChunkBuffers } from '@warren/storage'
 import type { StreamNode } from '../replica/stream-node.ts'
 import { type CopiedMessage, CopyWindow } from './copy-window.ts'

@@ -20,19 +20,13 @@
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
 
-import type {
-  Account,
-  ConfirmParts,
-  Lease,
-  PartFailure,
-  PublisherClaimant,
-  QueueError,
-  StreamDone,
-} from '@warren/broker'
-import { deferPart, FlowGate, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
+import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
+import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
+import type { Account, Lease } from '@warren/resources'
+import { FlowGate } from '@warren/resources'
 import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'

@@ -5,8 +5,9 @@
  * turn (`LargeReads`), and ahead only once its user has passed on the previous one.
  */
 
-import type { Account, CacheHolder, ChunkListener, ChunkReader, CommitPoint } from '@warren/broker'
+import type { ChunkListener, ChunkReader, CommitPoint } from '@warren/broker'
 import { type ChunkCrc32, chunkBytes, chunkFirstOffset, cutChunk, type EntryCursor } from '@warren/codec'
+import type { Account, CacheHolder } from '@warren/resources'
 import type { ChunkBatch } from '@warren/storage'
 import type { Fetched } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'

@@ -3,9 +3,9 @@
  * last one leaves or the node reclaims it, and a consumer that still needs it then unpacks it again.
  */
 
-import type { Account, CacheHolder } from '@warren/broker'
 import { type Decompress, unpackSubBatch } from '@warren/codec'
 import { ok, type QueueUid, type Result } from '@warren/kernel'
+import type { Account, CacheHolder } from '@warren/resources'
 
 export interface UnpackedSubBatch {
   /** The simple entries. Undefined once the node has reclaimed them. */

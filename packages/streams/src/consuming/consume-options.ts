@@ -1,9 +1,10 @@
 /** What the parts of a stream consumer share. */
 import type { MessageFilter } from '@warren/amqp10-codec'
-import type { Account, OffsetSpec, PublishingDependencies, Stream, Turn } from '@warren/broker'
+import type { OffsetSpec, PublishingDependencies, Stream, Turn } from '@warren/broker'
 import type { Decompress } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { Account } from '@warren/resources'
 import type { StreamGroups } from '../groups/stream-groups.ts'
 
 export interface StreamConsumeOptions {

@@ -13,18 +13,16 @@
  */
 
 import type {
-  Account,
   ChunkListener,
-  GateWaiter,
   GroupProgress,
   GroupSettlement,
-  Lease,
   SettledRanges,
   SettleOutcome,
   Stream,
 } from '@warren/broker'
 import { advanceTo, countOffsets, mergeRanges, type OffsetRange } from '@warren/broker'
 import type { Refusals, Timer } from '@warren/kernel'
+import type { Account, GateWaiter, Lease } from '@warren/resources'
 import type { GroupClaim } from '../groups/group-claim.ts'
 import type { ConsumerDependencies, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'

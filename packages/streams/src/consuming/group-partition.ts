@@ -1,6 +1,7 @@
 /** A member's interest in one stream: it waits for the stream, and has a feed for the time of each grant. */
 
-import type { GroupProgress, Lease, SettledRanges, Stream } from '@warren/broker'
+import type { GroupProgress, SettledRanges, Stream } from '@warren/broker'
+import type { Lease } from '@warren/resources'
 import type { ClaimSink, GroupClaim } from '../groups/group-claim.ts'
 import type { JoinOptions } from '../groups/stream-groups.ts'
 import { type GroupDependencies, GroupFeed } from './group-feed.ts'

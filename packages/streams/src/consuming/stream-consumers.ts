@@ -4,7 +4,6 @@ import type {
   ConsumeOptions,
   ConsumerHandle,
   GroupSettlement,
-  MemoryRefusal,
   OffsetSpec,
   QueueError,
   SettleOutcome,
@@ -13,6 +12,7 @@ import type {
 } from '@warren/broker'
 import { fail, ok, type QueueUid, type Result } from '@warren/kernel'
 import { hasCapability, type MetadataEvent } from '@warren/model'
+import type { MemoryRefusal } from '@warren/resources'
 import { SubBatchCache } from '../access/sub-batch-cache.ts'
 import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions } from './consume-options.ts'
 import { ContentCache } from './content-cache.ts'

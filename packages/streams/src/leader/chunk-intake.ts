@@ -6,8 +6,7 @@
  * has both or neither, and recognises a batch that is resent or a message that a client publishes again.
  */
 
-import type { Account } from '@warren/broker'
-import { countForgottenPages, memoryRefusalText } from '@warren/broker'
+import { countForgottenPages } from '@warren/broker'
 import {
   CHUNK_ENTRIES_MAX,
   CHUNK_HEADER_BYTES,
@@ -23,6 +22,8 @@ import {
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { hasCapability, INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
+import type { Account } from '@warren/resources'
+import { memoryRefusalText } from '@warren/resources'
 import type { StreamTracking } from '@warren/storage'
 import type { Batch, BatchId } from '../protocol/stream-messages.ts'
 import type { StreamNetwork } from '../protocol/stream-network.ts'

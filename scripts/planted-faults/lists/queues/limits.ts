@@ -2,7 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
-const LIMITS = 'packages/broker/src/limits'
+const LIMITS = 'packages/resources/src/limits'
 const SIMULATION = 'test/sim/mirror.test.ts'
 
 export const LIMIT_FAULTS: readonly PlantedFault[] = [

@@ -12,7 +12,7 @@ const LARGE_MESSAGES = 'packages/stream-protocol/src/streams/large-messages.test
 const ALARM_SPREAD = 'packages/server/src/application/alarm-spread.test.ts'
 
 export const MEMORY_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('memory', 'packages/broker/src/memory/vhost-memory.ts', 'packages/mqtt/src/memory.test.ts', {
+  ...faultsIn('memory', 'packages/resources/src/memory/vhost-memory.ts', 'packages/mqtt/src/memory.test.ts', {
     'one-vhost-locks-out-the-others': [
       'if (this.#node.vhostCount <= 1) return share.limitBytes',
       'return share.limitBytes',

@@ -91,7 +91,7 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'selectors/client-id-is-not-unique',
-    file: 'packages/broker/src/limits/connection-limiter.ts',
+    file: 'packages/resources/src/limits/connection-limiter.ts',
     original: "if (scope.kind === 'client') return 1",
     faulty: "if (scope.kind === 'client') return 2",
     test: FRAMES_TEST,

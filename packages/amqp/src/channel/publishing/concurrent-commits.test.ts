@@ -1,7 +1,8 @@
 // Commits that form a group (`CommitGrouper`), on whole brokers. Workers use node a, and move messages from `in` to `out`.
-import { ALONE_MAX } from '@warren/broker'
+
 import { plainToTable } from '@warren/codec'
 import { LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
+import { ALONE_MAX } from '@warren/transactions'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { beginTransaction, COMMIT, drainQueues, PERSISTENT } from '../../../test-support/commit-clients.ts'

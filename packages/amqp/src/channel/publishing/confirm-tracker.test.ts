@@ -1,4 +1,5 @@
-import { NodeMemory, Turn } from '@warren/broker'
+import { Turn } from '@warren/broker'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'

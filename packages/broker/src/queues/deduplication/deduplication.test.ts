@@ -8,10 +8,10 @@ import {
   type RoutingKey,
   SILENT_LOG,
 } from '@warren/kernel'
+import { NodeMemory } from '@warren/resources'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
-import { NodeMemory } from '../../memory/node-memory.ts'
 import { IdBudget, idNotes, RememberedIds } from './remembered-ids.ts'
 
 const ON = { 'x-message-deduplication': true }

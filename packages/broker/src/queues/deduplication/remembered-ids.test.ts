@@ -1,7 +1,7 @@
 import type { LogIndex } from '@warren/kernel'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { LineLog, NotedQueue } from '../../../test-support/queue-fakes.ts'
-import { NodeMemory } from '../../memory/node-memory.ts'
 import type { Note } from '../records/notes/note-kinds.ts'
 import {
   durableNote,

@@ -15,9 +15,8 @@
  */
 
 import { type Log, type LogIndex, NumberRing, type VhostName } from '@warren/kernel'
-import type { Account } from '../../memory/account.ts'
-import type { Lease } from '../../memory/lease.ts'
-import { VhostLeases } from '../../memory/vhost-leases.ts'
+import type { Account, Lease } from '@warren/resources'
+import { VhostLeases } from '@warren/resources'
 import { NOTES, type Note } from '../records/notes/note-kinds.ts'
 
 /** Each id takes about 400 bytes of memory, plus twice its length. */

@@ -2,9 +2,8 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
+import type { Account, LimitTable } from '@warren/resources'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
-import type { LimitTable } from '../../limits/limit-table.ts'
-import type { Account } from '../../memory/account.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn } from '../../turn.ts'
 import type { TransactionAdmission } from '../leader/admission.ts'

@@ -2,7 +2,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Random, type Refusals, type Timers } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
-import type { Account } from '../../memory/account.ts'
+import type { Account } from '@warren/resources'
 import type { StandbySyncRate } from '../../standby/sync-rate.ts'
 import type { Streams } from '../../stream-operations.ts'
 import type { Turn } from '../../turn.ts'

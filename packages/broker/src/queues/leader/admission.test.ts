@@ -2,8 +2,10 @@ import type { PlainTable } from '@warren/codec'
 import { type ExchangeName, type LogIndex, type MessageRef, RefusalRecorder } from '@warren/kernel'
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
 import { noCounts } from '@warren/queue'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
+import { addDemand } from '../../../../transactions/src/commits/commit.ts'
 import {
   contentOf,
   messageOf,
@@ -12,8 +14,6 @@ import {
   recordWith,
   withId,
 } from '../../../test-support/queue-fakes.ts'
-import { addDemand } from '../../commits/commit.ts'
-import { NodeMemory } from '../../memory/node-memory.ts'
 import { SEQUENCE_HEADER } from '../../publishing/sequence-header.ts'
 import { FOR_EVER } from '../deduplication/remembered-ids.ts'
 import { Admission, type AdmissionDependencies, type AdmittedDemand } from './admission.ts'

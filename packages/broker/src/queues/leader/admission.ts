@@ -16,9 +16,9 @@ import {
   type TransactionHeaders,
 } from '@warren/model'
 import { countRefusal, type QueueCounts } from '@warren/queue'
+import type { StoredTotals } from '@warren/resources'
 import type { PartFailure } from '../../confirm-parts.ts'
 import { RefusedSources } from '../../dead-letters/refused-sources.ts'
-import type { StoredTotals } from '../../limits/stored-totals.ts'
 import { CommittedSequences } from '../deduplication/committed-sequences.ts'
 import {
   type DeduplicatingQueue,

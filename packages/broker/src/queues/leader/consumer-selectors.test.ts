@@ -1,6 +1,6 @@
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
-import { NodeMemory } from '../../memory/node-memory.ts'
 import { ConsumerSelectors } from './selectors.ts'
 
 function open() {

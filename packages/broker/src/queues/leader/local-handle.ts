@@ -8,7 +8,7 @@
 import { fail, type LogIndex, type MessageRef, ok, type QueueUid, type Result, WORK } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { MachineOutcome } from '@warren/queue'
-import { type MemoryRefusal, memoryRefusalText } from '../../memory-uses.ts'
+import { type MemoryRefusal, memoryRefusalText } from '@warren/resources'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type {
   BrowsedPage,

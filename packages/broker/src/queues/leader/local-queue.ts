@@ -37,9 +37,8 @@ import {
   priorityLevel,
   type QueueMachine,
 } from '@warren/queue'
+import type { FlowGate, Lease } from '@warren/resources'
 import type { RecoveredQueue } from '@warren/storage'
-import type { FlowGate } from '../../flow-gate.ts'
-import type { Lease } from '../../memory/lease.ts'
 import type {
   BrowsedPage,
   CancelReason,

@@ -15,11 +15,9 @@ import {
   WORK,
 } from '@warren/kernel'
 import { awaitsEmptying, hasCapability, isExpiryLossless, type QueueRecord } from '@warren/model'
+import type { Account, MemoryRefusal, StoredTotals } from '@warren/resources'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
-import type { StoredTotals } from '../../limits/stored-totals.ts'
-import type { Account } from '../../memory/account.ts'
-import type { MemoryRefusal } from '../../memory-uses.ts'
 import { BindingHistory } from '../../publishing/binding-history.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { CancelReason, QueueError } from '../../queue-operations.ts'

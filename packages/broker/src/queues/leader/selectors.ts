@@ -13,10 +13,9 @@ import {
 } from '@warren/kernel'
 import type { QueueSettings } from '@warren/model'
 import type { Selector } from '@warren/queue'
+import type { Account, CacheHolder, Lease } from '@warren/resources'
+import { memoryRefusalText } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
-import type { Account, CacheHolder } from '../../memory/account.ts'
-import type { Lease } from '../../memory/lease.ts'
-import { memoryRefusalText } from '../../memory-uses.ts'
 import type { Turn } from '../../turn.ts'
 
 /** A new message is examined by each selector that waits, which takes a few milliseconds at this limit. */

@@ -5,8 +5,7 @@
 
 import { type QueueUid, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Account } from '../../memory/account.ts'
-import type { Lease } from '../../memory/lease.ts'
+import type { Account, Lease } from '@warren/resources'
 import type { DormantReplica } from './dormant-replica.ts'
 import { Replica, type ReplicaHost } from './replica.ts'
 

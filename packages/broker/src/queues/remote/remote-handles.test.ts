@@ -1,9 +1,9 @@
 /** What a `RemoteQueue` sends to its leader's node, and how `RemoteQueues` follows the metadata. */
 
 import { type LogIndex, present, type Result } from '@warren/kernel'
+import { NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { B, C, type RecordChanges, recordWith } from '../../../test-support/queue-fakes.ts'
-import { NodeMemory } from '../../memory/node-memory.ts'
 import type { ConsumeOptions, QueueError, QueueOperations } from '../../queue-operations.ts'
 import * as wire from '../records/wire/peer-codec.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'

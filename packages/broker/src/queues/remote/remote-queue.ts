@@ -6,9 +6,7 @@
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { FlowGate } from '../../flow-gate.ts'
-import type { Account } from '../../memory/account.ts'
-import type { Lease } from '../../memory/lease.ts'
+import type { Account, FlowGate, Lease } from '@warren/resources'
 import type {
   BrowsedPage,
   ConsumeOptions,

@@ -7,10 +7,11 @@
  * REPLY-3 The publishers of waiting replies wait at a gate, and the receiver holds one reply for each sending node.
  * REPLY-4 The sender holds one copy of a reply, however many addresses its `CC` and `BCC` headers name.
  */
-import { FlowGate } from '@warren/broker'
+
 import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, type RequestType } from '@warren/cluster'
 import { readU32, writeU32 } from '@warren/codec'
 import { Fifo, fail, type NodeId, ok } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 
 const PIECE_BYTES = 524_288
 /** The size of the whole content, the offset of the piece, and the length of the address. */

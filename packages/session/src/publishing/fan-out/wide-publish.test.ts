@@ -1,6 +1,7 @@
-import { BYTES_PER_TARGET_MAX, FlowGate } from '@warren/broker'
+import { BYTES_PER_TARGET_MAX } from '@warren/broker'
 import { contentBitsOffset } from '@warren/codec'
 import { WORK } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { openScripted } from '../../../test-support/scripted-node.ts'
 import { contentOf } from '../../../test-support/scripted-queue.ts'

@@ -11,14 +11,13 @@
 import {
   BYTES_PER_TARGET_MAX,
   type ConfirmParts,
-  type FlowGate,
-  isTransitFull,
   publishDelayed,
   publishUnitsOf,
   type QueueHandle,
   SplitPublish,
 } from '@warren/broker'
 import { MessageRef, WORK } from '@warren/kernel'
+import { type FlowGate, isTransitFull } from '@warren/resources'
 import type { ChannelScope } from '../../requests/channel-scope.ts'
 
 /**

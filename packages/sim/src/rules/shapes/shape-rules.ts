@@ -5,7 +5,7 @@
  * SIM-SHAPE-1 No client receives a nack, is disconnected, or receives a will.
  * SIM-SHAPE-2 Every publish is confirmed if its client waits for that, and reaches every queue, stream and subscriber.
  */
-import type { MemoryUse } from '@warren/broker'
+import type { MemoryUse } from '@warren/resources'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import { RECOVERY_MS_MAX, type WaitVhost } from '../waits/wait-vhost.ts'
 import { checkFilterChange, drawFilterChange } from './filter-probe.ts'

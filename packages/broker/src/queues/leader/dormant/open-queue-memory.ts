@@ -18,8 +18,7 @@
  */
 import type { LogFields } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Account } from '../../../memory/account.ts'
-import type { MemoryRefusal } from '../../../memory-uses.ts'
+import type { Account, MemoryRefusal } from '@warren/resources'
 import type { WakePurpose } from '../local-handle.ts'
 import { OPEN_QUEUE_BYTES } from '../local-queues.ts'
 

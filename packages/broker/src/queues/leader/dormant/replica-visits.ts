@@ -24,7 +24,7 @@
 
 import { assert, type Clock, type NodeId, present, type QueueUid, type Timers, type VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { FlowGate } from '../../../flow-gate.ts'
+import { FlowGate } from '@warren/resources'
 import type { Turn } from '../../../turn.ts'
 import type { Visit } from '../local-queue.ts'
 

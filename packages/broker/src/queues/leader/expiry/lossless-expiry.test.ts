@@ -1,11 +1,15 @@
 import { NO_TTL } from '@warren/kernel'
 import { COMMIT_QUEUE } from '@warren/model'
+import { Committer } from '@warren/transactions'
 import { describe, expect, test } from 'vitest'
+import { withCommitQueue } from '../../../../../transactions/src/commits/staged-commit.ts'
+import {
+  decisionEntry,
+  entryMessage,
+  stagedEntry,
+} from '../../../../../transactions/src/transactional-exchange/staged-message.ts'
 import { consume, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
 import { messageOf } from '../../../../test-support/queue-fakes.ts'
-import { Committer } from '../../../commits/committer.ts'
-import { withCommitQueue } from '../../../commits/staged-commit.ts'
-import { decisionEntry, entryMessage, stagedEntry } from '../../../transactional-exchange/staged-message.ts'
 
 const WAITING = { 'x-expires': 1000, 'x-expires-strategy': 'when-empty' }
 const NO_EXCHANGE = { 'x-expires': 1000, 'x-expires-strategy': 'dead-letter' }

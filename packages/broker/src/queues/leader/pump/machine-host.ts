@@ -23,8 +23,8 @@ import {
   type QueueHost,
   QueueMachine,
 } from '@warren/queue'
+import type { StoredTotals } from '@warren/resources'
 import { type Content, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
-import type { StoredTotals } from '../../../limits/stored-totals.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
 import type { Tracer } from '../../../tracing/tracer.ts'

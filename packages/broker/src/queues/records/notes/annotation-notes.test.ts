@@ -1,7 +1,7 @@
 import { ProducerTable } from '@warren/queue'
+import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
-import { NodeMemory } from '../../../memory/node-memory.ts'
 import { AnnotationNotes } from './annotation-notes.ts'
 import { QueueNotes } from './queue-notes.ts'
 

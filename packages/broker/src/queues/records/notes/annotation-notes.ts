@@ -5,8 +5,7 @@
 
 import { mergeAnnotations, withAnnotations } from '@warren/amqp10-codec'
 import type { LogIndex } from '@warren/kernel'
-import type { Account } from '../../../memory/account.ts'
-import type { Lease } from '../../../memory/lease.ts'
+import type { Account, Lease } from '@warren/resources'
 import { NOTES } from './note-kinds.ts'
 import type { QueueNotes } from './queue-notes.ts'
 

@@ -48,7 +48,7 @@
 import { type ByteReader, type ByteWriter, encodeTable, type FieldTable, readTable } from '@warren/codec'
 import { assertNever, type LogIndex } from '@warren/kernel'
 import type { MachineOutcome } from '@warren/queue'
-import { MEMORY_USE_NAMES } from '../../../memory-uses.ts'
+import { MEMORY_USE_NAMES } from '@warren/resources'
 import type { BrowsedPage, Claim, ConsumerFacts, QueueError, QueueStatistics } from '../../../queue-operations.ts'
 
 /** Version 2 sends messages with their heads. Batches of another version are ignored. */

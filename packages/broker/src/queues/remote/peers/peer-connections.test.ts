@@ -1,4 +1,5 @@
 import { SILENT_LOG } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
@@ -15,7 +16,6 @@ import {
   u32,
   u64,
 } from '../../../../test-support/wire-records.ts'
-import { FlowGate } from '../../../flow-gate.ts'
 import { Turn } from '../../../turn.ts'
 import { AdmittedTargets } from '../../leader/local-publisher.ts'
 import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../../records/wire/mirror-codec.ts'

@@ -1,6 +1,7 @@
 import { readU32, readU64 } from '@warren/codec'
 import { MessageRef, RefusalRecorder } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '@warren/model'
+import { FlowGate, NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
@@ -13,8 +14,6 @@ import {
   trackerOf,
   type WireRecord,
 } from '../../../../test-support/wire-records.ts'
-import { FlowGate } from '../../../flow-gate.ts'
-import { NodeMemory } from '../../../memory/node-memory.ts'
 import { LEADERLESS_MS_MAX } from '../../mirror/sync-set-changes.ts'
 import {
   PRODUCE_CONFIRMED,

@@ -35,9 +35,9 @@
 
 import type { Cause, MessageRef, NodeId, QueueUid, Timer } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
+import type { Lease } from '@warren/resources'
+import { FlowGate, type GateWaiter } from '@warren/resources'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
-import { FlowGate, type GateWaiter } from '../../../flow-gate.ts'
-import type { Lease } from '../../../memory/lease.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../../wait.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import { admitProducer } from '../../leader/views/cluster-views.ts'

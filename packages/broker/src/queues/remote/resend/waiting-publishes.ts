@@ -23,10 +23,9 @@ import {
   WORK,
 } from '@warren/kernel'
 import { awaitsReturn, isStream, type QueueRecord } from '@warren/model'
+import type { Account, Lease } from '@warren/resources'
+import { FlowGate } from '@warren/resources'
 import { type DeferredParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
-import { FlowGate } from '../../../flow-gate.ts'
-import type { Account } from '../../../memory/account.ts'
-import type { Lease } from '../../../memory/lease.ts'
 import type { QueueOperations } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../../wait.ts'

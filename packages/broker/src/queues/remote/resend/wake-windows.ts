@@ -14,7 +14,7 @@
  */
 import type { NodeId, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { FlowGate } from '../../../flow-gate.ts'
+import { FlowGate } from '@warren/resources'
 
 /** As many as a leader lets wait for their mirrors. */
 const QUEUES_MAX = 2048

@@ -42,9 +42,8 @@ import {
   type Timers,
 } from '@warren/kernel'
 import { isRequeue, type MachineOutcome, requeueKindOf } from '@warren/queue'
+import { BodyCopies, FlowGate } from '@warren/resources'
 import { type ConfirmParts, failPart } from '../../../../confirm-parts.ts'
-import { FlowGate } from '../../../../flow-gate.ts'
-import { BodyCopies } from '../../../../memory/body-copies.ts'
 import type { ConsumeOptions, QueueError } from '../../../../queue-operations.ts'
 import { decodeFailure } from '../../../records/wire/failure-codec.ts'
 import { type OutgoingSettles, PeerSettles, writeRecord } from '../../../records/wire/outgoing-settles.ts'

@@ -18,8 +18,8 @@
  */
 import { readU32, readU64 } from '@warren/codec'
 import { type Clock, fail, type LogIndex, NO_TTL, type QueueUid, type Result } from '@warren/kernel'
+import type { BodyCopies } from '@warren/resources'
 import type { LocatedMessage, MessageLog } from '@warren/storage'
-import type { BodyCopies } from '../../../../memory/body-copies.ts'
 import type {
   CancelReason,
   ConsumeOptions,

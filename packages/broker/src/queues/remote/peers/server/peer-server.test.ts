@@ -1,5 +1,6 @@
 import { ByteWriter } from '@warren/codec'
 import { fail, type NodeId, ok, present, RefusalRecorder } from '@warren/kernel'
+import { FlowGate } from '@warren/resources'
 import { describe, expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../../test-support/queue-cluster.ts'
 import { scriptedPublisher, scriptedQueue } from '../../../../../test-support/scripted-leader.ts'
@@ -17,7 +18,6 @@ import {
   u64,
   type WireRecord,
 } from '../../../../../test-support/wire-records.ts'
-import { FlowGate } from '../../../../flow-gate.ts'
 import { AdmittedTargets } from '../../../leader/local-publisher.ts'
 import * as wire from '../../../records/wire/peer-codec.ts'
 import type { PeerConsumer } from './peer-consumer.ts'

@@ -1,0 +1,8 @@
+export { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from './commits/commit.ts'
+export { ALONE_MAX, type GroupCounts } from './commits/commit-grouper.ts'
+export { CommitServer } from './commits/commit-server.ts'
+export { Committer } from './commits/committer.ts'
+export type { ExchangeTransactions, TransactionSummary } from './transactional-exchange/exchange-transactions.ts'
+export { NodeTransactions, type TransactionTotals } from './transactional-exchange/node-transactions.ts'
+export { readPlan } from './transactional-exchange/release-plan.ts'
+export { queuesOf, withUnstaged } from './transactional-exchange/staged-message.ts'
