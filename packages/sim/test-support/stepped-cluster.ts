@@ -14,7 +14,7 @@ import {
   SeededRandom,
   type Timers,
 } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, VISIBLE_CHANGES } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import type { CoreOptions } from '@warren/server/lifecycle'
 import { type Broker, type BrokerOptions, DEFAULT_BROKER_CONFIG } from '@warren/session'
@@ -29,8 +29,6 @@ import { HEALTHY_NETWORK } from '../src/network/sim-network.ts'
 import { World } from '../src/world/world.ts'
 import { CommitGate, type NodeMetadata, SteppedConsensus } from './stepped-consensus.ts'
 
-/** Tests make nodes lag on purpose, so a proposal does not wait until all nodes have applied it. */
-const FEATURE_FLAGS = FEATURE_FLAG_NAMES.filter((name) => name !== VISIBLE_CHANGES.name)
 const START_MS_MAX = 60_000
 const PASS_STEP_MS = 500
 /** A lagging node must not be sent a snapshot, and a test may commit any number of commands in one step. */
@@ -273,7 +271,7 @@ export class SteppedCluster {
       site: this.#options.siteOf?.(name),
       seed: founder && (() => founder.peer),
       hooks: {
-        featureFlags: FEATURE_FLAGS,
+        featureFlags: FEATURE_FLAG_NAMES,
         configure: (core) => {
           machine.logLines = []
           return { ...this.#configure(node, core), disk: machine.dataDisk, log: listLog(machine.logLines) }

@@ -67,7 +67,7 @@ export class BackupRun {
 
   run(): Promise<Readonly<Record<string, number>>> {
     this.#cluster.clocks.isLimitedToHours = true
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.2.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

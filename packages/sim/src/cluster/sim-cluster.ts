@@ -98,7 +98,7 @@ export class SimCluster {
   /** Forms a cluster of two to five nodes, or of `size`. `site` names its primary site. */
   async form(hooks: ClusterHooks, size?: number, site?: string): Promise<void> {
     this.#hooks = { featureFlags: FEATURE_FLAG_NAMES, ...hooks }
-    if (isGrouped(this.#world) && this.#hooks.featureFlags === FEATURE_FLAG_NAMES) {
+    if (isGrouped(this.#world)) {
       operateGroups(this.#world, this.metadata, this.faults)
       for (const nodes of drawGroups(this.#world, size)) this.growGroup(this.join(site), nodes)
       return this.settle('the cluster has formed')

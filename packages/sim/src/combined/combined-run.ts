@@ -59,7 +59,7 @@ export class CombinedRun {
 
   run(): Promise<Readonly<Record<string, number>>> {
     this.#cluster.clocks.isLimitedToHours = true
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.4.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

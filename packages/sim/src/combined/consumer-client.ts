@@ -1,6 +1,6 @@
 /** A connection with one or two consumers of a queue, which acknowledge, reject, requeue and republish at random. */
 import { type FieldTable, longstr, type Method } from '@warren/codec'
-import { hasCapability, SELECTOR_ARGUMENT } from '@warren/model'
+import { SELECTOR_ARGUMENT } from '@warren/model'
 import { AmqpClient, type ClientListener, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'
@@ -152,8 +152,7 @@ export class ConsumerClient implements ClientListener {
     const { publish, subscription, headers } = delivery
     const outcome = this.#fails(delivery) ? 'requeue' : this.#drawOutcome(subscription.plan)
     world.note(outcome, subscription.tag, publish.name)
-    const { featureFlags } = this.#options.host.metadata()
-    order.settled(delivery, outcome, hasCapability(featureFlags, 'marksExplicitRequeues'))
+    order.settled(delivery, outcome)
     if (outcome === 'ack') {
       ledger.acknowledged(publish)
       this.#client.send(channel, { kind: 'basic.ack', deliveryTag, multiple: false })

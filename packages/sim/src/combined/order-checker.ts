@@ -87,8 +87,6 @@ interface Requeue {
   readonly atMs: number
   /** False if a replica was unavailable, so that the leader may have the only record of the requeue. */
   readonly isReplicated: boolean
-  /** False if the consumer's node lacks the feature flag to report the requeue as explicit. */
-  readonly isExplicit: boolean
 }
 
 /** What consumers have done with a message in the queue that it was published to. */
@@ -152,13 +150,13 @@ export class OrderChecker {
     if (subscription.isCancelled) this.cancelled(subscription)
   }
 
-  settled(delivery: Delivery, outcome: Outcome, isExplicit = true): void {
+  settled(delivery: Delivery, outcome: Outcome): void {
     delivery.subscription.unacked.delete(delivery)
     const history = this.#historyOf(delivery)
     if (history === undefined) return
     if (outcome === 'requeue') {
       const isReplicated = this.#hasAllReplicas(delivery.subscription.queue)
-      history.requeue = { delivery, atMs: this.#world.nowMs, isReplicated, isExplicit }
+      history.requeue = { delivery, atMs: this.#world.nowMs, isReplicated }
     } else {
       history.isSettled = true
     }
@@ -283,7 +281,7 @@ export class OrderChecker {
     const disturbances = this.#disturbances
     history.countedRequeues.push(requeue)
     // The last requeues of a consumer that has closed may not have been read.
-    if (requeue.isExplicit && this.#subscriptions.has(requeue.delivery.subscription)) {
+    if (this.#subscriptions.has(requeue.delivery.subscription)) {
       history.explicitCount += 1
       if (history.explicitCount > IN_PLACE_MAX) this.#noteMoved(delivery, plan, requeue)
     }

@@ -1,6 +1,5 @@
 /** A connection that publishes with confirms, and retries unconfirmed messages where a queue deduplicates them. */
 import { type FieldTable, type Method, plainToTable } from '@warren/codec'
-import { hasCapability } from '@warren/model'
 import { AmqpClient, type ClientListener } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { bodyOf } from '../mirror/checks/message-copy.ts'
@@ -99,11 +98,7 @@ export class PublisherClient implements ClientListener {
       expirationMs: mayExpire && !isDelayed && world.chance(0.1) ? 20 + world.random.below(400) : undefined,
       delayMs,
       isDelayed,
-      hasDeliveryTime:
-        isDelayed &&
-        queue.type === 'quorum' &&
-        world.chance(0.6) &&
-        hasCapability(this.#host.metadata().featureFlags, 'appliesDeliveryTimes'),
+      hasDeliveryTime: isDelayed && queue.type === 'quorum' && world.chance(0.6),
       inheritedHeaders,
     }
   }

@@ -91,7 +91,7 @@ export class CommitRun {
   run(): Promise<Readonly<Record<string, number>>> {
     // Workers reject some deliveries in their transactions.
     this.#cluster.choices.choose('/', 'consumerRejected')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

@@ -1,7 +1,6 @@
 /** DISKPAUSE-1. A pause of one disk only delays publishes: none is nacked, none is stored twice, and no client is closed. */
 import { ByteWriter, contentBodyBytes, EMPTY_TABLE, encodeContent, plainToTable } from '@warren/codec'
 import { MessageRef, NO_TTL } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { TestTracker } from '../../../broker/test-support/queue-cluster.ts'
 import { AmqpClient } from '../clients/amqp-client.ts'
@@ -98,7 +97,7 @@ class Scenario {
   async start(size = 3) {
     this.world = new World(1)
     this.cluster = new SimCluster(this.world, { ...DEFAULT_SETTINGS, heartbeatMs: 1_250 })
-    await this.cluster.form({ onServing() {}, featureFlags: FEATURE_FLAG_NAMES }, size)
+    await this.cluster.form({ onServing() {} }, size)
     this.vhost = await ProbeVhost.create(this.world, this.cluster, 'v')
     this.nodes = this.vhost.nodes
     await this.#setPolicy('mirrored', { 'ha-mode': 'all' })

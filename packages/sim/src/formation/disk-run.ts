@@ -67,11 +67,7 @@ export class DiskRun {
     await this.#settle()
     await this.#declareQueues()
     await this.#work()
-    const { upgrade } = this.#cluster.faults
-    upgrade.begin() // The rules need the capability `comparesLogs`.
-    await this.#cluster.poll('the upgrade has finished', STEP_MS_MAX, () => upgrade.isFinished)
-    // A node stores the flag's commit index only with a later Raft entry, and a disk's snapshot must include it.
-    if (upgrade.isDrawn) await this.#setPolicy('later', '^none')
+    this.#cluster.faults.upgrade.schedule()
     await this.#settle()
     if (this.mode !== 'restored') await this.#interruptOutage() // That mode interrupts its own start.
 

@@ -70,7 +70,7 @@ export class MembersRun {
   }
 
   run(): Promise<{ readonly [name: string]: number }> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.1.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<{ readonly [name: string]: number }> {

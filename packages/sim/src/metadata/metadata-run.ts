@@ -95,7 +95,7 @@ export class MetadataRun {
 
   /** Throws a SimulationError on a violation. */
   run(): Promise<MetadataRunReport> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.1.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<MetadataRunReport> {

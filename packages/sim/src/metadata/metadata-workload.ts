@@ -4,7 +4,7 @@
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, type Metadata } from '@warren/model'
+import type { Command, Metadata } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
@@ -223,16 +223,13 @@ export class MetadataWorkload {
     })
   }
 
-  /** A reset, a removal and an unfinished upgrade give up the guarantee that a merge restores no access. */
+  /** A reset and a removal give up the guarantee that a merge restores no access. */
   #whereRevoked(node: MetadataNode): Revocation {
-    const isUpgraded = ({ service }: MetadataNode): boolean =>
-      FEATURE_FLAG_NAMES.every((flag) => service?.current.featureFlags.has(flag) !== false)
-    const wereUpgraded = this.#members().every(isUpgraded)
     const side = this.#members().filter(({ lineage }) => lineage === node.lineage)
     const identities = [node, ...side].map(({ identity }) => identity)
     const haveStayed = (): boolean =>
       identities.every(({ id, role }) => this.#members().some((member) => member.id === id && member.role === role))
-    return { ...this.#whereConfirmed(node), isMerged: () => wereUpgraded && haveStayed() }
+    return { ...this.#whereConfirmed(node), isMerged: haveStayed }
   }
 
   /** At the time of the response, the command is the last one applied. */

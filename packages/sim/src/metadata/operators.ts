@@ -4,7 +4,7 @@
  * rejoin.
  */
 import type { NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, FORCED_LINEAGE } from '@warren/model'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
@@ -137,8 +137,7 @@ export class Operators {
   }
 
   #rename(node: MetadataNode | undefined): void {
-    const isPossible = node?.service?.current.featureFlags.has('cluster_member_rename') === true
-    if (isPossible) node.stopGracefully(this.#world.between(100, 2000), () => node.rename())
+    if (node?.service !== undefined) node.stopGracefully(this.#world.between(100, 2000), () => node.rename())
   }
 
   #isUpgrading(): boolean {
@@ -185,10 +184,6 @@ export class Operators {
     const voters = node.service?.status().voters ?? []
     const others = this.#members().filter((other) => other !== node && other.isReady && voters.includes(other.id))
     if (node.role === 'disc' && others.length < VOTERS_TO_BREAK_ONE) return
-    // Without a majority only a forced start helps.
-    const left = voters.filter((voter) => voter !== node.id && this.#members().some(({ id }) => id === voter))
-    const mayBeForced = node.service?.current.featureFlags.has(FORCED_LINEAGE.name) === true
-    if (left.length * 2 <= voters.length && !mayBeForced) return
     this.#world.note(node.name, 'breaks')
     node.retire()
   }

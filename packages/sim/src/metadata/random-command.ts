@@ -38,7 +38,6 @@ export class RandomCommand {
     return { kind: 'connectionClosed', connection }
   }
 
-  /** Refused as long as its feature flag is not enabled. */
   #policyCommand(): Command {
     const name = `p${this.#below(POLICIES)}` as PolicyName
     const vhost = this.#vhost()

@@ -2,6 +2,7 @@
 import { effectiveHandling, type PartitionHandling } from '@warren/cluster'
 import type { NodeName } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { PREVIOUS_FLAGS } from '../cluster/upgrade/previous-flags.ts'
 import type { World } from '../world/world.ts'
 
 export const MODES = ['auto', 'pauseMinority', 'ignore', 'autoheal', 'pauseIfAllDown'] as const
@@ -35,15 +36,15 @@ export interface RunPlan {
 export function drawPlan(world: World): RunPlan {
   const mode = world.pick([...MODES, 'auto', 'autoheal'] as const) ?? 'auto'
   const listed = mode === 'pauseIfAllDown' ? (world.pick([['n1'], ['n2'], ['n1', 'n2'], ['n2', 'n3']]) ?? ['n1']) : []
-  const missing = world.chance(0.3) ? world.pick(FEATURE_FLAG_NAMES) : undefined
+  const isUpgraded = world.chance(0.3)
   return {
     mode,
     handling: drawHandling(world, mode, listed),
     listed,
     size: world.pick(mode === 'pauseIfAllDown' ? [3, 4, 5] : [1, 2, 2, 3, 3, 4, 5]) ?? 3,
     snapshotLogBytes: world.pick([2000, 20_000, 1_000_000]) ?? 20_000,
-    oldFlags: FEATURE_FLAG_NAMES.filter((flag) => flag !== missing),
-    isSteady: missing === undefined && world.seed % STEADY_EVERY === 0,
+    oldFlags: isUpgraded ? PREVIOUS_FLAGS : FEATURE_FLAG_NAMES,
+    isSteady: !isUpgraded && world.seed % STEADY_EVERY === 0,
     hasFullDisk: world.seed % FULL_DISK_EVERY === 1,
     faultPauseMs: world.pick([300, 1000, 3000]) ?? 1000,
     workPauseMs: world.pick([20, 100, 400]) ?? 100,

@@ -1,8 +1,8 @@
 /**
  * Checks that a read without a barrier, on any serving node, shows all changes that were confirmed before it began. It
- * exempts nodes that serve without a majority, and clusters with members of older software.
+ * exempts nodes that serve without a majority.
  */
-import { type Metadata, VISIBLE_CHANGES } from '@warren/model'
+import type { Metadata } from '@warren/model'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
 
@@ -43,7 +43,7 @@ export class VisibilityReads {
     if (node === undefined || service === undefined) return
     const nowMs = node.process.nowMs()
     if (!service.mayServe(nowMs)) this.deferred += 1
-    if (!service.current.featureFlags.has(VISIBLE_CHANGES.name) || !service.isCurrent(nowMs)) return
+    if (!service.isCurrent(nowMs)) return
     this.checked += 1
     check(node, service.current)
   }

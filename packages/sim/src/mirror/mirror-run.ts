@@ -6,12 +6,11 @@
 
 import type { QueueDirectory } from '@warren/broker'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, type MetadataEvent } from '@warren/model'
+import type { Command, MetadataEvent } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
-import type { Release } from '../cluster/upgrade/release-flags.ts'
 import { watchFailures } from '../faults/watch-failures.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { RateOperator } from '../operators/rate-operator.ts'
@@ -33,7 +32,6 @@ import { MirrorWorkload } from './mirror-workload.ts'
 import { RandomRules } from './random-rules.ts'
 import { RottingDisks } from './rotting-disks.ts'
 
-const OLD_FLAGS = ['policies', 'mirrored_queues', 'fenced_deletions']
 const FAULT_MS = 6_000
 const RECOVERY_MS_MAX = 60_000
 /** Within this time after the last client, a former mirror has released its copy. */
@@ -84,7 +82,6 @@ export class MirrorRun {
   readonly #retryDelays: RetryDelayCheck
   readonly #queues: readonly string[]
   readonly #workload: MirrorWorkload
-  readonly #flags: readonly string[]
   /** The queues of every start of a node. */
   readonly #directories = new Set<QueueDirectory>()
   #epochs = 0
@@ -142,13 +139,8 @@ export class MirrorRun {
     this.#routes = new DeadLetterRoutes(world, this.#nodes)
     this.#endings = new Endings({ ...checks, routes: this.#routes, checker: this.#checker, truth: () => truth })
     this.#drain = new Drain({ ...checks, nodes: this.#nodes, isRotting: isRotting === true })
-    this.#flags =
-      world.chance(0.8) || isQuorum || isChanging || isZoned || isMaintained || isRateLimited
-        ? FEATURE_FLAG_NAMES
-        : OLD_FLAGS
     this.#workload.isQuorum = isQuorum
     this.#workload.isChanging = isChanging
-    rules.hasNewest = this.#flags === FEATURE_FLAG_NAMES
     this.#isRepeating = isRepeating
     this.#isZoned = isZoned
     this.#isMaintained = isMaintained
@@ -157,13 +149,7 @@ export class MirrorRun {
   run(): Promise<MirrorRunReport> {
     // Consumers reject messages, some messages have a TTL, and some dead-letter routes lead nowhere.
     this.#cluster.choices.choose('/', 'consumerRejected', 'messageExpired', 'unroutable')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), this.#oldestRelease())
-  }
-
-  #oldestRelease(): Release {
-    if (this.#rate !== undefined) return '0.4.0'
-    if (this.#isMaintained) return '0.3.0'
-    return this.#isZoned ? '0.2.0' : '0.1.0'
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<MirrorRunReport> {
@@ -245,7 +231,6 @@ export class MirrorRun {
     const losesPublishes = this.#world.chance(0.5)
     const isLosing = (): boolean => losesPublishes && this.#cluster.faults.isActive
     return {
-      featureFlags: this.#cluster.faults.upgrade.isDrawn ? FEATURE_FLAG_NAMES : this.#flags,
       configure: (core) => (doAllPage ? { ...core, messageLog: { ...core.messageLog, memoryBytes: 0 } } : core),
       onStopping: (which) => {
         this.#workload.ended(which)
@@ -313,8 +298,6 @@ export class MirrorRun {
   async #heal(): Promise<void> {
     this.#cluster.faults.heal()
     this.#rot?.end()
-    // Older members wait for a drained mirror that alone has a damaged message.
-    if (this.#rot !== undefined && this.#flags === OLD_FLAGS) this.#workload.reviveAll()
     this.#workload.haveFaultsEnded = true
     this.#syncAll()
     await this.#cluster.settle('all queues run, all mirrors in sync')

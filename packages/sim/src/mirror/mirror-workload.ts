@@ -344,12 +344,6 @@ export class MirrorWorkload {
     this.#define(queue, { 'ha-mode': 'nodes', 'ha-params': [`rabbit@${node}`], 'ha-sync-mode': 'automatic' })
   }
 
-  reviveAll(): void {
-    for (const { id, incarnation, isDraining } of [...this.#metadata.committed.members()]) {
-      if (isDraining) this.#metadata.propose({ kind: 'setDraining', node: id, incarnation, isDraining: false })
-    }
-  }
-
   /** Removes the limits that hold messages back. */
   relax(): void {
     this.#rules.isOver = true

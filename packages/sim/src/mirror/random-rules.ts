@@ -19,8 +19,6 @@ export class RandomRules {
   readonly #queues: readonly string[]
   readonly #hasAny: boolean
   readonly #byPolicy = new Map<string, Rules>()
-  /** All nodes support every queue setting. */
-  hasNewest = false
   /** The rules no longer apply, so that the queues can be drained. */
   isOver = false
   /** Messages are published repeatedly. Dead-lettering each refusal would create an extra message. */
@@ -35,7 +33,7 @@ export class RandomRules {
   /** The arguments of a new queue. */
   arguments(queue: string): FieldTable {
     if (!this.#hasAny) return []
-    const hasGroups = this.hasNewest && this.#world.chance(0.25)
+    const hasGroups = this.#world.chance(0.25)
     const order = hasGroups ? { 'message-group-key': GROUP_HEADER } : { 'max-priority': 3 }
     const rules: Rules = {
       ...this.#draw(queue, 0.25),
@@ -77,15 +75,14 @@ export class RandomRules {
     if (has()) rules['overflow'] = this.#world.pick(['drop-head', 'reject-publish', 'reject-publish-dlx']) ?? ''
     if (this.isRepeating && rules['overflow'] === 'reject-publish-dlx') rules['overflow'] = 'reject-publish'
     if (has()) rules['delivery-limit'] = random.below(4)
-    if (this.hasNewest && this.#world.chance(chance * 2)) {
+    if (this.#world.chance(chance * 2)) {
       rules['delayed-retry-type'] = this.#world.pick(['all', 'all', 'failed', 'returned']) ?? ''
       rules['delayed-retry-min'] = 1 + random.below(150)
       if (has()) rules['delayed-retry-multiplier'] = 1 + random.below(3)
       rules['delayed-retry-max'] = 150 + random.below(600)
     }
     // A repeated publish picks any queue, and a queue that retains dropped messages accepts all of them.
-    if (this.hasNewest && !this.isRepeating && this.#world.chance(chance * 2))
-      rules['retain-dropped-bytes'] = RETAINED_BYTES
+    if (!this.isRepeating && this.#world.chance(chance * 2)) rules['retain-dropped-bytes'] = RETAINED_BYTES
     if (this.#world.chance(chance * 2)) {
       const isOne = this.#world.chance(0.7)
       rules['dead-letter-exchange'] = isOne ? '' : DEAD_LETTER_EXCHANGE

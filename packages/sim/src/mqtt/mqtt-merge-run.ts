@@ -53,7 +53,7 @@ export class MqttMergeRun {
   run(): Promise<Readonly<Record<string, number>>> {
     // Devices abandon their connections.
     this.#cluster.choices.choose('/', 'takenOver')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

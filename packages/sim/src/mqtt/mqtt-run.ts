@@ -62,7 +62,7 @@ export class MqttRun {
   run(): Promise<Readonly<Record<string, number>>> {
     // Devices abandon their connections, and subscribe while retained messages are published.
     this.#cluster.choices.choose('/', 'takenOver', 'superseded')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.3.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

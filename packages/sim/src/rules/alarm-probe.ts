@@ -17,7 +17,6 @@ const QUEUE = 'replies'
 
 /** `neighbour` has queues, because a vhost is blocked only to protect another (PRESSURE-2). */
 export async function checkAlarmEnds(neighbour: ProbeVhost): Promise<void> {
-  if (!neighbour.hasAllFeatures) return
   const { world, cluster } = neighbour
   const vhost = await ProbeVhost.create(world, cluster, 'crowded')
   const node = vhost.pickNode()

@@ -22,7 +22,7 @@ interface Job {
 /** With `rateLimited`, a job of each protocol waits for the vhost's rate limit. Otherwise one job sends two batches. */
 export async function checkOrderlyClose(vhost: ProbeVhost, pace: 'unlimited' | 'rateLimited'): Promise<void> {
   const { world, cluster } = vhost
-  const available = vhost.hasAllFeatures ? Object.values(DIALECTS) : [DIALECTS.amqp]
+  const available = Object.values(DIALECTS)
   const drawn = present(world.pick(available))
   // A job's second connection has the same client id, so in MQTT it takes the first one over.
   const dialects = pace === 'rateLimited' ? [...available, DIALECTS.mqtt] : [drawn, drawn]

@@ -56,7 +56,7 @@ test.each([
   expect(await refuse('consumerTimeout').then(() => 'accepted', String)).toContain(verdict)
 })
 
-test('a cluster whose feature flags have long been enabled must report every cause', async () => {
+test('a cluster must report every cause', async () => {
   const { refuse } = await healthyNode()
   await expect(refuse('unreported')).rejects.toThrow('SIM-CAUSE-2')
 })

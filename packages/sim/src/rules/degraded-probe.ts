@@ -217,7 +217,7 @@ export interface DegradedReport {
 /** Runs the probe if the seed has the condition. */
 export async function checkDegradedPart(vhost: ProbeVhost): Promise<DegradedReport> {
   const { degraded } = vhost.cluster.faults
-  if (!degraded.isDrawn || !vhost.hasAllFeatures) return { degradedParts: degraded.count, degradedBounds: 0 }
+  if (!degraded.isDrawn) return { degradedParts: degraded.count, degradedBounds: 0 }
 
   await freePlacement(vhost.cluster)
   if (vhost.nodes.some(({ disk }) => disk.wasDelayed)) await vhost.cluster.pass(HEALTH_WINDOW_MS)

@@ -1,4 +1,3 @@
-import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test } from 'vitest'
 import { degrade } from '../cluster/degraded/degraded-part.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
@@ -11,10 +10,10 @@ const QUORUM = { 'x-queue-type': 'quorum' }
 const STREAM = { 'x-queue-type': 'stream' }
 
 /** A cluster with the default `net_ticktime`. Its first node leads Raft. */
-async function start(size = 3, featureFlags = FEATURE_FLAG_NAMES, seed = 1) {
+async function start(size = 3, seed = 1) {
   const world = new World(seed)
   const cluster = new SimCluster(world, { ...DEFAULT_SETTINGS, heartbeatMs: 1_250 })
-  await cluster.form({ onServing() {}, featureFlags }, size)
+  await cluster.form({ onServing() {} }, size)
   const vhost = await ProbeVhost.create(world, cluster, 'v')
   const demotions = []
   cluster.metadata.onCommitted(({ kind, demotion }) => kind === 'setDemotion' && demotions.push(demotion))
@@ -109,7 +108,7 @@ async function publishToIdleQueue({ world, cluster, vhost }, node) {
 test.each([1, 3])(
   'the publisher of a dormant queue continues if a slow disk hangs (FORWARD-6, seed %i)',
   async (seed) => {
-    const scenario = await start(3, FEATURE_FLAG_NAMES, seed)
+    const scenario = await start(3, seed)
     const { world, cluster, nodes, degrade } = scenario
     const [, b] = nodes
     const confirms = await publishToIdleQueue(scenario, b)
@@ -362,17 +361,6 @@ test.each([
     expect([...parts]).toEqual([part, undefined])
   },
 )
-
-test('without the feature flag, a slow follower stays in sync, because nothing else bounds its backlog (LATE-6)', async () => {
-  const { cluster, vhost, nodes, degrade, flow } = await start(
-    3,
-    FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.6.0'),
-  )
-  await flow('quorum', nodes[0], nodes[0], QUORUM)
-  degrade(nodes[1], 'slowLink')
-  await cluster.pass(5_000)
-  expect(vhost.queue('quorum').syncSet).toContain(nodes[1].id)
-})
 
 test('a node group whose disk hangs only reports it (HEALTH-1)', async () => {
   const { cluster, nodes, degrade, flow, demotions } = await start(1)

@@ -1,7 +1,7 @@
 /** A vhost and a user of the same name, which keep the probes apart from a workload's policies, limits and checks. */
 import { type PlainTable, plainToTable } from '@warren/codec'
 import { present, type QueueName, type UserName, type VhostName } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, type QueueRecord } from '@warren/model'
+import type { Command, QueueRecord } from '@warren/model'
 import { type Application, RecoveringClient } from '../clients/recovering-client.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -39,12 +39,6 @@ export class ProbeVhost {
   /** The nodes that accept clients. */
   get nodes(): readonly SimNode[] {
     return [...this.cluster.nodes.values()].filter(({ isServing }) => isServing)
-  }
-
-  /** Some runs simulate older software, which lacks protocols and queue types. */
-  get hasAllFeatures(): boolean {
-    const { featureFlags } = this.cluster.newestMetadata
-    return FEATURE_FLAG_NAMES.every((name) => featureFlags.has(name))
   }
 
   pickNode(): SimNode {

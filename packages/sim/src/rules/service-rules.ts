@@ -19,10 +19,8 @@
 
 import type { AgeReport } from '../cluster/age/cluster-age.ts'
 import { drawCopies } from '../cluster/copies/disk-copies.ts'
-import { isGrouped } from '../cluster/groups/node-groups.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { UpgradeReport } from '../cluster/upgrade/cluster-upgrade.ts'
-import type { Release } from '../cluster/upgrade/release-flags.ts'
 import type { World } from '../world/world.ts'
 import { checkAlarmEnds } from './alarm-probe.ts'
 import { checkOrderlyClose } from './batch-probe.ts'
@@ -38,24 +36,23 @@ import { checkShapes, type ShapeReport } from './shapes/shape-rules.ts'
 import { checkWaits, type SecondEventReport } from './waits/wait-rules.ts'
 import { WorkerProbe } from './worker-probe.ts'
 
-/** Enough for an election and one commit for each flag. */
+/** Enough for an election and a commit. */
 const UPGRADE_MS_MAX = 60_000
 
 /**
  * Runs a workload from before its cluster forms, at the age that its seed draws, and then checks the rules. The workload
- * must heal its faults. `oldestRelease` is the first one with the features that it uses and the guarantees that it checks.
+ * must heal its faults.
  */
 export async function withServiceRules<Report extends object>(
   world: World,
   cluster: SimCluster,
   workload: () => Promise<Report>,
-  oldestRelease: Release = '0.5.0',
 ): Promise<
   Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport & ClockReport & ShapeReport & CauseReport
 > {
   cluster.age.draw()
   cluster.faults.secondEvents.draw()
-  cluster.faults.upgrade.draw(isGrouped(world) ? '0.5.0' : oldestRelease)
+  cluster.faults.upgrade.draw()
   cluster.faults.degraded.draw()
   cluster.clocks.draw()
   cluster.mixedSettings.draw()

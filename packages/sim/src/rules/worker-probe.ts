@@ -53,12 +53,9 @@ export class WorkerProbe {
   }
 
   static async start(vhost: ProbeVhost, count: number): Promise<WorkerProbe> {
-    const kinds = KINDS.filter(
-      ({ queueArguments, dialect }) => (queueArguments ?? dialect) === undefined || vhost.hasAllFeatures,
-    )
-    const first = vhost.world.random.below(kinds.length)
+    const first = vhost.world.random.below(KINDS.length)
     const plans = Array.from({ length: count }, (_, number) => {
-      const kind = present(kinds[(first + number) % kinds.length])
+      const kind = present(KINDS[(first + number) % KINDS.length])
       return { ...kind, name: `${kind.name}-${number}` }
     })
     await vhost.cluster.commit(
@@ -97,8 +94,7 @@ export class WorkerProbe {
     }
     await this.finish()
 
-    // Older software does not wait for suspended consumers.
-    for (const { name, uid } of this.#vhost.hasAllFeatures ? before : [])
+    for (const { name, uid } of before)
       if (this.#vhost.queue(name)?.uid !== uid)
         this.#vhost.world.fail(`SIM-SERVED-3: a broken lane has deleted ${name}`)
   }

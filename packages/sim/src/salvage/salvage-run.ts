@@ -6,7 +6,7 @@
  */
 import { plainToTable } from '@warren/codec'
 import type { NodeId, PolicyName, QueueName, VhostName } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, isStream } from '@warren/model'
+import { isStream } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -20,7 +20,6 @@ import { keepRepublishing, redundantNodes, removeNode } from './salvage-operator
 import { isRepublished, SalvageStream } from './salvage-stream.ts'
 import { takeAll } from './take-all.ts'
 
-const OLD_FLAGS = ['policies', 'mirrored_queues', 'forced_lineage']
 const VHOST = '/' as VhostName
 const SERVE_MS_MAX = 60_000
 /** Without other faults, a side usually continues alone within this time. */
@@ -38,8 +37,6 @@ const REPUBLISH_MS = 1_500
 const BUSY_MS = 500
 
 interface SalvagePlan {
-  /** An old version has neither streams nor quorum queues, and gets no loss probe. */
-  readonly isOldVersion: boolean
   /** Whether clients use other queues than those of the loss probe. */
   readonly hasWork: boolean
   readonly salvage: 'republish' | 'keep'
@@ -53,10 +50,8 @@ interface SalvagePlan {
 
 function drawPlan(world: World): SalvagePlan {
   const hasWork = world.chance(0.5)
-  const isOldVersion = hasWork && world.chance(0.2)
   const removesNode = !hasWork && world.chance(0.4)
   return {
-    isOldVersion,
     hasWork,
     salvage: !hasWork && world.chance(0.4) ? 'keep' : 'republish',
     isOrderly: removesNode || world.chance(0.3),
@@ -75,7 +70,7 @@ export class SalvageRun {
   readonly #cluster: SimCluster
   readonly #ledger: SalvageLedger
   readonly #names: readonly QueueName[]
-  readonly #probe: LossProbe | undefined
+  readonly #probe: LossProbe
   readonly #stream: SalvageStream | undefined
   readonly #takeChance: number
   /** The side of each node. A node keeps it after the cut has healed, until its next start. */
@@ -92,7 +87,7 @@ export class SalvageRun {
   constructor(seed: number, traceEvents?: number) {
     const world = new World(seed, traceEvents)
     this.plan = drawPlan(world)
-    const { isOldVersion, hasWork, salvage } = this.plan
+    const { hasWork, salvage } = this.plan
     this.#world = world
     this.#cluster = new SimCluster(world, { ...AUTOHEAL_SETTINGS, salvage })
     this.#ledger = new SalvageLedger(world)
@@ -100,25 +95,22 @@ export class SalvageRun {
       { length: hasWork ? 1 + world.random.below(4) : 0 },
       (_, number) => `q${number}` as QueueName,
     )
-    this.#probe = isOldVersion ? undefined : new LossProbe(world, this.#cluster, hasWork ? 2 : KIND_COUNT, 1)
-    this.#stream = isOldVersion || !hasWork ? undefined : new SalvageStream(world, this.#cluster)
+    this.#probe = new LossProbe(world, this.#cluster, hasWork ? 2 : KIND_COUNT, 1)
+    this.#stream = hasWork ? new SalvageStream(world, this.#cluster) : undefined
     this.#takeChance = world.pick([0, 0.2, 0.8]) ?? 0
   }
 
   run(): Promise<SalvageRunReport> {
     this.#cluster.clocks.isLimitedToHours = true
-    // The loss probe checks guarantees of 0.5.0.
-    const oldestRelease = this.#probe === undefined ? '0.1.0' : '0.5.0'
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), oldestRelease)
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<SalvageRunReport> {
     const [world, cluster] = [this.#world, this.#cluster]
-    const { isOldVersion, hasWork, salvage, removesNode } = this.plan
+    const { hasWork, salvage, removesNode } = this.plan
     world.note('plan', this.plan)
     const size = world.pick(removesNode ? [3, 4, 5] : [2, 2, 3, 3, 4, 5])
-    const featureFlags = isOldVersion && !cluster.faults.upgrade.isDrawn ? OLD_FLAGS : FEATURE_FLAG_NAMES
-    await cluster.form({ featureFlags, onServing: (host) => this.#serve(host) }, size)
+    await cluster.form({ onServing: (host) => this.#serve(host) }, size)
     this.#stream?.declare()
     await this.#declareMissing()
     this.#stream?.startPublishers(() => this.#isOver)
@@ -137,12 +129,12 @@ export class SalvageRun {
       SERVE_MS_MAX,
       () => world.nowMs > startMs + REPUBLISH_MS || this.#isAllPublished(),
     )
-    await this.#probe?.makeCapacity(this.#nodes)
+    await this.#probe.makeCapacity(this.#nodes)
     await cluster.poll('all salvaged messages are republished', SALVAGE_MS_MAX, () => this.#isAllPublished())
     const recoveryMs = world.nowMs - startMs
     this.#isOver = true
     if (hasWork) await cluster.pass(2_000)
-    await this.#probe?.finish(this.#nodes, { cause: 'SIM-LOSS-1, SIM-LOSS-2: the merge and republishing' })
+    await this.#probe.finish(this.#nodes, { cause: 'SIM-LOSS-1, SIM-LOSS-2: the merge and republishing' })
     await this.#drain()
     await this.#stream?.check()
     const { published, confirmed, failed, given, again } = this.#ledger
@@ -189,7 +181,7 @@ export class SalvageRun {
     const { metadata } = this.#cluster
     const sync = { 'ha-sync-mode': world.chance(0.8) ? 'automatic' : 'manual' }
     const mirroring = world.pick([{ 'ha-mode': 'all' }, { 'ha-mode': 'all' }, { 'ha-mode': 'exactly', 'ha-params': 2 }])
-    const isQuorum = !this.plan.isOldVersion && world.chance(0.35)
+    const isQuorum = world.chance(0.35)
     if (!isQuorum && world.chance(0.8)) {
       metadata.propose({
         kind: 'setPolicy',

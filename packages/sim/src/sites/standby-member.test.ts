@@ -1,6 +1,5 @@
 /** Standby members as whole nodes: joining, starting alone, following a fork, and the move of the votes. */
 import { joinCluster } from '@warren/cluster'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { Scenario } from '../../test-support/site-scenario.ts'
 import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
@@ -152,15 +151,12 @@ describe('a join', () => {
     expect((await askToJoin(sites, { site })).value).toMatchObject({ kind: 'joined', isStandby })
   })
 
-  const WITHOUT_FLAG = { featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.4.0') }
-
   test.each([
-    ['a third site', 1, {}, { site: 'north' }, "already has the sites 'east' and 'west'"],
-    ['no site', 0, {}, {}, 'names no site'],
-    ['a ram node as the first standby', 0, {}, { site: 'west', role: 'ram' }, 'must be a disc node'],
-    ['a disabled feature flag', 0, WITHOUT_FLAG, { site: 'west' }, "feature flag 'warren_0.4.0'"],
-  ])('with %s is refused, and leaves no learner', async (_, standbys, hooks, facts, text) => {
-    const sites = await form(1, standbys, { hooks })
+    ['a third site', 1, { site: 'north' }, "already has the sites 'east' and 'west'"],
+    ['no site', 0, {}, 'names no site'],
+    ['a ram node as the first standby', 0, { site: 'west', role: 'ram' }, 'must be a disc node'],
+  ])('with %s is refused, and leaves no learner', async (_, standbys, facts, text) => {
+    const sites = await form(1, standbys)
     const { lastIndex } = sites.east[0].service.status()
 
     expect((await askToJoin(sites, facts)).error.refusal).toEqual({
@@ -168,19 +164,6 @@ describe('a join', () => {
       text: expect.stringContaining(text),
     })
     expect(sites.east[0].service.status().lastIndex).toBe(lastIndex)
-  })
-
-  test('is refused by an older version, which would ignore the site', async () => {
-    const sites = await form(1, 0)
-    const { listener } = sites.cluster.control.at(sites.east[0].peer)
-    const { onAsk } = listener
-    listener.onAsk = (from, name, payload, answer) => {
-      if (name === 'cluster.join') onAsk(from, name, payload, answer)
-      else answer({ ok: false, error: `${name} is accepted only from cluster members` }) // As 0.3.0 does.
-    }
-
-    expect((await askToJoin(sites, { site: 'west' })).error.refusal.text).toContain('without standby sites')
-    expect(sites.east[0].metadata.member('x')).toBeUndefined()
   })
 })
 

@@ -5,7 +5,6 @@
  */
 
 import type { NodeId } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { FaultMode } from '../cluster/cluster-faults.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
@@ -63,7 +62,7 @@ export class StreamRun {
   }
 
   run(): Promise<Readonly<Record<string, number>>> {
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.4.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {
@@ -110,8 +109,7 @@ export class StreamRun {
 
   /** SIM-STREAM-5, for the messages from now on. A later leader applies `max-age` by another clock. */
   #watchRetention(): () => readonly string[] {
-    const { hosts, metadata } = this.#cluster
-    if (!hosts.every((host) => hasCapability(host.metadata().featureFlags, 'reversesChunkTimes'))) return () => []
+    const { metadata } = this.#cluster
     const sinceMs = this.#world.nowMs
     const leaderships = (): string => Array.from(metadata.committed.queues(), ({ epoch }) => epoch).join()
     const before = leaderships()

@@ -48,7 +48,7 @@ export class TransactionalRun {
     this.#cluster.clocks.isLimitedToHours = true
     // Producers send decisions that contradict earlier ones.
     this.#cluster.choices.choose('/', 'transactionRefused')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload(), '0.2.0')
+    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
   async #runWorkload(): Promise<Readonly<Record<string, number>>> {

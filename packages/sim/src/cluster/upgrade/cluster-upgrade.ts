@@ -1,13 +1,13 @@
 /**
- * The condition `upgrade`: all nodes run today's code, but the cluster has only the feature flags of a release. An
- * operator enables the others one by one, as `enable_feature_flag all` does, and repeats that until all nodes have them.
+ * The condition `upgrade`: all nodes run today's code, but the cluster has only the feature flags of the previous release.
+ * An operator runs `enable_feature_flag all`, and repeats that until all nodes have the new flag.
  */
 import type { LocalMember, MetadataService } from '@warren/cluster'
 import { present, type Random } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { drawCondition } from '../../world/conditions.ts'
 import type { World } from '../../world/world.ts'
-import { FLAG_RELEASES, flagsOfRelease, type Release } from './release-flags.ts'
+import { PREVIOUS_FLAGS } from './previous-flags.ts'
 
 const SHARE = 0.2
 /** These runs keep the old flags until their workload has ended, so that its recovery also takes the old paths. */
@@ -32,7 +32,8 @@ export interface UpgradeReport {
 export class ClusterUpgrade {
   readonly #world: World
   readonly #nodes: () => readonly UpgradedNode[]
-  #plan: { readonly release: Release; readonly random: Random } | undefined = undefined
+  /** Undefined if the seed does not have the condition. */
+  #random: Random | undefined = undefined
   #withheld: readonly string[] = []
   #phase: 'waiting' | 'scheduled' | 'enabling' = 'waiting'
 
@@ -41,47 +42,36 @@ export class ClusterUpgrade {
     this.#nodes = nodes
   }
 
-  get isDrawn(): boolean {
-    return this.#plan !== undefined
-  }
-
   get isFinished(): boolean {
     return this.#nodes().every((node) => this.#nextFlag(node) === undefined)
   }
 
   /** Call before the cluster forms. */
-  draw(oldest: Release): void {
-    const random = drawCondition(this.#world.seed, 'upgrade', SHARE)
-    if (random === undefined) return
-    // An upgrade from a release that has every flag would enable nothing.
-    const releases = FLAG_RELEASES.slice(FLAG_RELEASES.indexOf(oldest)).filter(
-      (release) => flagsOfRelease(release).length < FEATURE_FLAG_NAMES.length,
-    )
-    this.#plan = { release: present(releases[random.below(releases.length)]), random }
-    this.#world.note('upgrade from', this.#plan.release)
+  draw(): void {
+    this.#random = drawCondition(this.#world.seed, 'upgrade', SHARE)
+    if (this.#random !== undefined) this.#world.note('upgrade from the previous release')
   }
 
   /** The node as it was when it founded the cluster. Its first start announces the flags that it supports today. */
   founder(self: LocalMember): LocalMember {
-    if (this.#plan === undefined) return self
-    const released = flagsOfRelease(this.#plan.release)
+    if (this.#random === undefined) return self
     const { featureFlags = FEATURE_FLAG_NAMES } = self
-    this.#withheld = featureFlags.filter((flag) => !released.includes(flag))
-    return { ...self, featureFlags: featureFlags.filter((flag) => released.includes(flag)) }
+    this.#withheld = featureFlags.filter((flag) => !PREVIOUS_FLAGS.includes(flag))
+    return { ...self, featureFlags: featureFlags.filter((flag) => PREVIOUS_FLAGS.includes(flag)) }
   }
 
   /** Call when the faults begin, with their usual duration. Only the first call has an effect. */
   schedule(faultMs = FAULT_MS): void {
-    if (this.#plan === undefined || this.#phase !== 'waiting') return
+    if (this.#random === undefined || this.#phase !== 'waiting') return
     this.#phase = 'scheduled'
-    const { random } = this.#plan
+    const random = this.#random
     if (random.next() >= LATE_SHARE) this.#world.schedule(random.next() * faultMs, () => this.begin())
   }
 
   begin(): void {
-    if (this.#plan === undefined || this.#phase === 'enabling') return
+    if (this.#random === undefined || this.#phase === 'enabling') return
     this.#phase = 'enabling'
-    this.#attempt(this.#plan.random)
+    this.#attempt(this.#random)
   }
 
   report(enabled: ReadonlySet<string>): UpgradeReport {

@@ -7,7 +7,7 @@
  * SIM-CAUSE-3 A cause that is a defence needs a client that the workload has made abusive.
  */
 import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
-import { hasCapability, type QueueRecord, type QueueSettings, wasInSync } from '@warren/model'
+import { type QueueRecord, type QueueSettings, wasInSync } from '@warren/model'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import { vhostOf } from '../../checkers/workload-choices.ts'
@@ -49,8 +49,6 @@ export class CauseCheck {
   readonly #history: FailureHistory
   /** For each cause, the vhosts and the queues whose definitions have chosen it at any time. */
   readonly #defined = new Map<Cause, Set<string>>()
-  /** When a node last applied a feature flag. */
-  #flagAppliedAtMs = Number.NEGATIVE_INFINITY
 
   /** Create it before the cluster forms. */
   constructor(world: World, cluster: SimCluster) {
@@ -69,7 +67,6 @@ export class CauseCheck {
     host.service.onEvents((events) => {
       for (const event of events) {
         if (event.kind === 'queueDeclared' || event.kind === 'queueChanged') this.#readSettings(event.queue)
-        if (event.kind === 'featureFlagEnabled') this.#flagAppliedAtMs = this.#world.nowMs
         if (event.kind === 'queueDeleted') this.#removed(event.queue)
         if (event.kind === 'queueChanged' && event.before.name !== event.queue.name) this.#removed(event.before)
       }
@@ -158,11 +155,8 @@ export class CauseCheck {
 
     const sinceMs = this.#world.nowMs - RECOVERY_MS
     const hadFault = this.#history.had('failure', sinceMs) || this.#history.had('hungDisk', sinceMs)
-    if (event.cause === 'internalError') return false
+    if (event.cause === 'internalError' || event.cause === 'unreported') return false
     if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
-    // Until a leader has applied the feature flag, it does not send its cause, which may be the user's choice.
-    if (event.cause === 'unreported')
-      return this.#flagAppliedAtMs >= sinceMs || [host, ...this.#cluster.hosts].some(omitsCauses)
     if (event.cause === 'tooFewReplicas' && awaitsManualSync(host, event.queue)) return true
     // FORWARD-1. The workloads' operators move a queue again before its former leader has forwarded everything.
     const hasMovedTwice = vhost === '/' && this.#history.countOf(`newEpoch ${event.queue?.name}`, sinceMs) >= 2
@@ -178,10 +172,6 @@ function awaitsManualSync(host: SimBroker, queue: RecordedQueue | undefined): bo
   const newCount = record.mirrors.filter((node) => !wasInSync(record, node)).length
   const otherCount = 1 + record.mirrors.length - newCount
   return newCount > 0 && otherCount < record.settings.mirroring.minInSync
-}
-
-function omitsCauses(host: SimBroker): boolean {
-  return !hasCapability(host.metadata().featureFlags, 'namesRefusalCauses')
 }
 
 function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {

@@ -25,7 +25,7 @@ export interface ClockReport {
 /** Runs the probe if the seed has the condition. */
 export async function checkCorrectedClock(vhost: WaitVhost): Promise<ClockReport> {
   const { world, cluster } = vhost
-  if (!cluster.clocks.isDrawn || !vhost.hasAllFeatures) return { clockHandovers: 0 }
+  if (!cluster.clocks.isDrawn) return { clockHandovers: 0 }
   await freePlacement(cluster)
   await cluster.poll('all clocks are corrected', RECOVERY_MS_MAX, () => cluster.clocks.areCorrected)
 

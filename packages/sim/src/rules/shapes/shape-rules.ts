@@ -25,11 +25,11 @@ export interface ShapeReport {
 
 /** Runs the probes if the seed has the condition. */
 export async function checkShapes(
-  { world, cluster, hasAllFeatures }: WaitVhost,
+  { world, cluster }: WaitVhost,
   createVhost: (name: string) => Promise<WaitVhost>,
 ): Promise<ShapeReport> {
   const { isDrawn, budgetScale } = cluster.shapes
-  if (!isDrawn || !hasAllFeatures) return { shapes: 0, diskPauses: 0, filterChanges: 0 }
+  if (!isDrawn) return { shapes: 0, diskPauses: 0, filterChanges: 0 }
 
   const vhost = await createVhost('shapes')
   await cluster.poll('the earlier faults have ended', RECOVERY_MS_MAX, () => isHealthy(vhost))

@@ -22,11 +22,11 @@ export interface SecondEventReport {
 
 /** Runs the probes if the seed has the condition. */
 export async function checkWaits(
-  { cluster, hasAllFeatures }: WaitVhost,
+  { cluster }: WaitVhost,
   createVhost: (name: string) => Promise<WaitVhost>,
 ): Promise<SecondEventReport> {
   const { isDrawn, count: secondEvents } = cluster.faults.secondEvents
-  if (!isDrawn || !hasAllFeatures) return { secondEvents, probedEvents: 0 }
+  if (!isDrawn) return { secondEvents, probedEvents: 0 }
 
   await freePlacement(cluster)
   let probedEvents = await checkRetainedWait(await createVhost('retained'))

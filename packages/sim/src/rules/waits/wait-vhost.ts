@@ -16,7 +16,6 @@ export interface WaitVhost {
   readonly name: VhostName
   readonly nodes: readonly SimNode[]
   readonly members: readonly SimNode[]
-  readonly hasAllFeatures: boolean
   pickNode(): SimNode
   queue(name: string): QueueRecord | undefined
   declaration(name: string, table?: PlainTable): Extract<Command, { readonly kind: 'declareQueue' }>
