@@ -27,7 +27,6 @@ function setUp(record = QUORUM) {
     member: (node) => members[node],
     isBusy: () => state.isBusy,
     isCopyingTo: () => state.isCopying,
-    mayExclude: () => true,
     changed: (reported) => Object.assign(state, { reported }),
   })
   const reached = { a: 0, b: 0, c: 0, d: 0, e: 0 }

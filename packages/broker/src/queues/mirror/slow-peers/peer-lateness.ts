@@ -12,8 +12,6 @@
  * LATE-5 A queue or stream readmits an excluded peer at once if another member of its sync set fails, stops answering
  * or is drained. A peer that is demoted as hung replaces an unresponsive member only if the peer itself responds.
  * Otherwise it would delay the confirms after that member has responded again.
- * LATE-6 No peer is excluded until all nodes report their log backlog (LOGBACKLOG-1). Until then, only the confirms
- * that wait for a slow replica bound its unsynced bytes.
  * LATE-7 An excluded peer is reported as slow only while its lateness lasts, and not for the rest of its probation.
  *
  * Exclusion decides only when a sync set changes. MIRROR-1, MIRROR-3 and STREAM-2 make every such change safe.
@@ -63,8 +61,6 @@ interface PeerLatenessOptions {
   readonly member: (node: NodeId) => MemberRecord | undefined
   readonly isBusy: () => boolean
   readonly isCopyingTo: (node: NodeId) => boolean
-  /** LATE-6 */
-  readonly mayExclude: () => boolean
   /** LATE-7. Receives all excluded peers that are still late, after each change. */
   readonly changed: (late: readonly NodeId[]) => void
 }
@@ -252,12 +248,12 @@ export class PeerLateness {
   }
 
   #considerExclusion(peer: Peer, leader: TimedLeader, latenessMs: number): void {
-    const { clock, log, member, isBusy, mayExclude } = this.#options
+    const { clock, log, member, isBusy } = this.#options
     const { node, score } = peer
     const onTime = leader.record.mirrors.map((each) => this.#peerOf(each)).filter((each) => each.score.isOnTime)
     const neededCount = replicasMin(leader.record) - 1
-    if (!mayExclude() || onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
-      score.excuse(RECONSIDER_MS) // LATE-2, LATE-6
+    if (onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
+      score.excuse(RECONSIDER_MS) // LATE-2
       return
     }
 

@@ -1,7 +1,6 @@
 /** The measurements of its peers that the leaders of a node's queues and streams share. */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, Timers } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { Turn } from '../../../turn.ts'
 import { CatchUpWindows } from './catch-up-window.ts'
 import { OwnLoad } from './own-load.ts'
@@ -32,7 +31,6 @@ export class SlowPeers {
       member: (node) => metadata.current.member(node),
       isBusy: () => this.#load.isBusy,
       isCopyingTo: (node) => this.windows.of(node).isInUse,
-      mayExclude: () => hasCapability(metadata.current.featureFlags, 'reportsLogBacklog'),
       changed: (late) => metadata.reportLateNodes(late),
     })
   }
