@@ -44,7 +44,7 @@ const PROTOCOL_IMPORT = {
   use: /^(?:import|export) (?:type )?\{[^}]*?(\w*(?:mqtt|stomp)\w*)[^}]*\} from '/im,
   forbiddenIn: /^packages\/(?:broker|queue|resources|transactions)\/src\/(?!.*\.test\.ts$)/,
 }
-/** Product code asks for a capability, and not for the feature flag behind it. */
+/** Product code asks for a capability, and not for the feature flag behind it. Only `formats/` names old flags. */
 const FLAG_QUESTION = /\bfeatureFlags\.(?:has|includes)\((?:'|[A-Z])/
 /** The field means something only together with others, which `memberState` combines. */
 const MEMBER_FIELD = { use: /\.mayReturn\b(?!\()/, allowedIn: /^packages\/model\/src\/(?:recovery|encoding)\// }
@@ -125,7 +125,7 @@ function checkSource(file: string): void {
   const protocolImport = PROTOCOL_IMPORT.forbiddenIn.test(file) ? PROTOCOL_IMPORT.use.exec(text)?.[1] : undefined
   if (protocolImport !== undefined)
     problems.push(`${file}: imports the protocol-specific ${protocolImport}; add a trait to queue-traits.ts in model`)
-  if (PRODUCT_SOURCE.test(file) && FLAG_QUESTION.test(text))
+  if (PRODUCT_SOURCE.test(file) && !file.includes('/formats/') && FLAG_QUESTION.test(text))
     problems.push(`${file}: asks for a feature flag; use hasCapability, and add a row to capabilities.ts in model`)
   if (PRODUCT_SOURCE.test(file) && !MEMBER_FIELD.allowedIn.test(file) && MEMBER_FIELD.use.test(text))
     problems.push(`${file}: reads a member's mayReturn; use member-state.ts in model`)

@@ -6,7 +6,6 @@ import {
   answerPeer,
   defineQueueAction,
   endRetryDelays,
-  moveMessages,
   refusal,
   runAction,
   runOnQueue,
@@ -107,17 +106,6 @@ test('an action for the leader travels as its name, the uid and its input, and t
   expect(await answerPeer(leader, { kind: 'mirrorSync', uid: 1, action: 'sync' })).toBe(2)
   expect(await answerPeer(leader, { kind: 'forgetLogins' })).toBeNull()
   expect(node.running.mirrorSyncs).toEqual([])
-})
-
-test('a move of the first matching messages has a name that an older leader refuses', async () => {
-  const place = respondWith(async () => ({ refused: 'notLed' }))
-  await runOnQueue(place, moveMessages, queue, ORDER)
-  const select = { kind: 'first', count: 1, filter: { contains: 'x' } } as const
-  await runOnQueue(place, moveMessages, queue, { ...ORDER, select })
-  expect(sent).toEqual([
-    { kind: 'move', uid: queue.uid, ...ORDER, isLimited: false },
-    { kind: 'moveFirstMatching', uid: queue.uid, ...ORDER, select, isLimited: false },
-  ])
 })
 
 test('a leader that does not respond is named in the error', async () => {

@@ -75,7 +75,7 @@ export class FakeApp implements AppControl {
   partitionList: ReturnType<AppControl['partitions']> = []
   quorumAdvice: string | undefined = undefined
   view(): ReturnType<AppControl['view']> {
-    return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b, NAMES.c], partition: null, way_out: null }
+    return { leader: NAMES.a, reaches: [NAMES.a, NAMES.b, NAMES.c], partition: null, misses_since: {}, way_out: null }
   }
   stopWaits = 0
   /** How the other node answers. */

@@ -1,7 +1,7 @@
 /**
  * Records the history behind the charts from the moment the node starts: a day for the cluster and its nodes, and an
  * hour for queues. Every node samples the whole cluster with the same peer queries as a request, so any node can serve
- * the history, it survives a change of queue leader, and older nodes are included. Nothing is done per message.
+ * the history, and it survives a change of queue leader. Nothing is done per message.
  */
 import type { Log, QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'

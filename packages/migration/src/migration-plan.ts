@@ -2,7 +2,7 @@
 
 import { mayAccess, type Principal, whenSettled } from '@warren/auth'
 import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { type Access, compilePattern, flagFor, hasCapability, type Metadata } from '@warren/model'
+import { type Access, compilePattern, type Metadata } from '@warren/model'
 import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
 import { lastingQueues } from './carrying/carried-queue.ts'
 import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
@@ -129,7 +129,6 @@ export async function planMigration(
   const included = queues.filter(({ name }) => !isExcluded(name))
   const returned = back?.document ?? {}
   const obstacles = [
-    ...flagObstacles(metadata),
     ...otherMigration(migrationOf(metadata), rabbitmq),
     ...taken.plan.obstacles,
     ...unmatchedPatterns(
@@ -176,7 +175,7 @@ async function amqp10Of(
   { overview: { hasNativeAmqp10 }, definitions }: RabbitmqState,
   request: MigrationRequest,
 ): Promise<MigrationRecord['amqp10']> {
-  if (!hasNativeAmqp10 || !hasCapability(metadata.featureFlags, 'storesExtensions')) return undefined
+  if (!hasNativeAmqp10) return undefined
   const before = migrationOf(metadata)?.amqp10
   const choice = request.amqp10 ?? before?.choice ?? 'auto'
   if (choice !== 'auto') return { choice, inspects: choice === 'always' }
@@ -313,13 +312,6 @@ function planReturn(metadata: Metadata, theirs: JsonObject, overview: RabbitmqOv
     return texts.map((means) => ({ kind: 'queue', vhost, name, means }))
   })
   return { document, differences, carried, warnings }
-}
-
-function flagObstacles(metadata: Metadata): readonly string[] {
-  if (hasCapability(metadata.featureFlags, 'runsShovels')) return []
-  return [
-    `the feature flag ${flagFor('runsShovels')} is not enabled on Warren: ctl enable_feature_flag ${flagFor('runsShovels')}`,
-  ]
 }
 
 /** Only the brokers are compared, not the credentials. */

@@ -57,7 +57,7 @@ export type Consumer = Fields<'ack_required' | 'active' | 'exclusive', boolean> 
   readonly messages_unacknowledged?: number | null
   readonly queue?: ObjectName
   readonly channel_details?: Peer & Fields<'connection_name' | 'node' | 'user', string> & Fields<'number', number>
-  /** Absent in a queue's `consumer_details` and on older nodes. */
+  /** Absent in a queue's `consumer_details`. */
   readonly message_stats?: Counted
 }
 

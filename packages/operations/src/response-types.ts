@@ -1,7 +1,7 @@
 /**
  * The responses of the HTTP API that are not the result of an action. The console reads them, and the OpenAPI document is
  * generated from them with their comments. `management` builds the responses, but it also serves the console, so the
- * types are in this package. Most fields are optional: older nodes and unavailable queues omit them.
+ * types are in this package. Most fields are optional: unavailable nodes and queues omit them.
  */
 
 import type { CounterField } from '@warren/broker'

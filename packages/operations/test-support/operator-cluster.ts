@@ -281,6 +281,13 @@ export class OperatorCluster {
         version: '0.4.0',
         rabbitmqVersion: '3.13.7',
         alarms: [],
+        alarmsSinceMs: {},
+        vhostAlarms: [],
+        memoryUses: [],
+        clockAheadMs: 0,
+        differingSettings: [],
+        targetClusterSize: 1,
+        duplicates: [],
         keptAside: [],
         memory: { totalBytes: 1 },
       }),
@@ -307,7 +314,13 @@ export class OperatorCluster {
       propose: (command: Command) => this.#propose(command),
       askPeer: (peer: string, query: object) => this.#ask(peer, query),
       barrier: async () => ok(undefined),
-      view: () => ({ leader: 'rabbit@a', reaches: this.#reachedBy(id), partition: null, way_out: null }),
+      view: () => ({
+        leader: 'rabbit@a',
+        reaches: this.#reachedBy(id),
+        misses_since: {},
+        partition: null,
+        way_out: null,
+      }),
       timers: {
         after: (_delayMs: number, callback: () => void) => {
           const immediate = setImmediate(callback)

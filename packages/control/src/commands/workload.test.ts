@@ -52,12 +52,12 @@ test('a user without the monitoring tag sees own vhosts and connections, also be
   expect((await run(node, 'list_workload', [])).rows, 'the limits').toHaveLength(40)
 })
 
-test('an older node that does not know the action causes a warning', async () => {
+test('a node that does not respond causes a warning', async () => {
   work(node, connection('c'), '/', 10)
-  node.running.askPeer = async () => fail({ kind: 'unavailable', text: "unknown query 'workload'" })
+  node.running.askPeer = async () => fail({ kind: 'unavailable', text: 'timeout' })
   const { rows, reply } = await run(node, 'list_workload', [])
   expect(rows).toHaveLength(2)
-  expect(JSON.stringify(reply)).toContain("node rabbit@b did not answer: unknown query 'workload'")
+  expect(JSON.stringify(reply)).toContain('node rabbit@b did not answer: timeout')
 })
 
 test('a stalled node has a finding that names the heaviest vhost and connection', async () => {

@@ -114,10 +114,10 @@ const LIVE_COLUMNS: Readonly<Record<string, Live>> = {
   first_offset: ({ stream }) => stream?.firstOffset ?? ABSENT,
   committed_offset: ({ stream }) => (stream === undefined ? ABSENT : stream.endOffset - 1),
   deduplication_ids: ({ idsRemembered }) => idsRemembered ?? ABSENT,
-  last_publish_at: ({ activity }) => timeText(activity?.lastPublishAt),
-  last_delivery_at: ({ activity }) => timeText(activity?.lastDeliveryAt),
-  activity_known_since: ({ activity }) => timeText(activity?.knownSince),
-  idle_seconds: (statistics) => idleSeconds(statistics) ?? ABSENT,
+  last_publish_at: ({ activity }) => timeText(activity.lastPublishAt),
+  last_delivery_at: ({ activity }) => timeText(activity.lastDeliveryAt),
+  activity_known_since: ({ activity }) => timeText(activity.knownSince),
+  idle_seconds: idleSeconds,
 }
 
 /** In UTC, so that the texts sort by time. */
@@ -125,8 +125,8 @@ function timeText(atMs: number | null | undefined): Json {
   return typeof atMs === 'number' ? new Date(atMs).toISOString() : ABSENT
 }
 
-/** The leader scans every message for these columns. Older nodes report `disk_writes` only with that scan. */
-const CONTENTS_COLUMNS = ['messages_persistent', 'message_bytes_persistent', 'head_message_timestamp', 'disk_writes']
+/** The leader scans every message for these columns. */
+const CONTENTS_COLUMNS = ['messages_persistent', 'message_bytes_persistent', 'head_message_timestamp']
 
 const COLUMNS: Columns<QueueItem> = {
   ...STATIC_COLUMNS,

@@ -213,7 +213,7 @@ function unlabelled<Subject>(subject: Subject): Subjects<Subject> {
 
 function* nodeLines(subject: NodeSubject): Iterable<string> {
   yield* tableLines(PREFIX, NODE_METRICS, unlabelled(subject))
-  const uses = (subject.snapshot.memoryUses ?? []).map((one) => ({ labels: labelText({ use: one.use }), subject: one }))
+  const uses = subject.snapshot.memoryUses.map((one) => ({ labels: labelText({ use: one.use }), subject: one }))
   yield* tableLines(PREFIX, MEMORY_USES, uses)
   const { protocols } = subject.scraped
   const clients = protocols.map(({ protocol, sums }) => ({ labels: labelText({ protocol }), subject: sums }))

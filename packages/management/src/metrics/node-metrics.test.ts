@@ -5,7 +5,7 @@ import { NODE_METRICS } from './node-metrics.ts'
 test.each([
   [90_500, '90.5'],
   [-250, '-0.25'],
-  [undefined, '0'],
+  [0, '0'],
 ])('a clock that is %s ms ahead has a rabbitmq_clock_offset_seconds of %s', (clockAheadMs, value) => {
   const table = NODE_METRICS.filter(({ name }) => name === 'clock_offset_seconds')
 

@@ -61,7 +61,7 @@ export const RESOURCE_LIMITS = metrics<NodeSubject>('gauge', {
   ],
   clock_offset_seconds: [
     "Time by which this node's clock is ahead of the other nodes' clocks",
-    ({ snapshot }) => (snapshot.clockAheadMs ?? 0) / 1000,
+    ({ snapshot }) => snapshot.clockAheadMs / 1000,
   ],
   event_loop_delay_seconds: [
     'Longest event loop stall in the last minute',
@@ -137,7 +137,7 @@ export const NODE_METRICS = [
 ]
 
 /** Reported per use. */
-export const MEMORY_USES = metrics<NonNullable<NodeSnapshot['memoryUses']>[number]>('gauge', {
+export const MEMORY_USES = metrics<NodeSnapshot['memoryUses'][number]>('gauge', {
   memory_use_bytes: ['Memory held for one use', ({ bytes }) => bytes],
   memory_use_limit_bytes: ['Current memory limit of one use', ({ limitBytes }) => limitBytes],
 })
@@ -155,9 +155,9 @@ export const QUEUE_AGGREGATES = [
     queue_consumers: ['Consumers on a queue', ({ totals }) => totals.queueConsumers],
     queue_messages_ram: [
       'Ready and unacknowledged messages stored in memory',
-      ({ totals }) => Math.max(0, messagesIn(totals) - (totals.messagesPagedOut ?? 0)),
+      ({ totals }) => Math.max(0, messagesIn(totals) - totals.messagesPagedOut),
     ],
-    queue_messages_paged_out: ['Messages paged out to disk', ({ totals }) => totals.messagesPagedOut ?? 0],
+    queue_messages_paged_out: ['Messages paged out to disk', ({ totals }) => totals.messagesPagedOut],
   }),
   ...metrics<NodeSubject>('counter', {
     queue_messages_published_total: ['Total number of messages published to queues', ({ totals }) => totals.enqueued],
@@ -225,7 +225,7 @@ export function channelSum({ totals, scraped: { channels } }: NodeSubject): Row 
     global_prefetch_count: channels.globalPrefetchCount,
     published: totals.published,
     confirmed: totals.confirmed,
-    nacked: totals.nacked ?? 0,
+    nacked: totals.nacked,
     returned: totals.returned,
     dropped: totals.dropped,
     delivered: totals.delivered,
@@ -304,7 +304,7 @@ export function* queueInfoLines(
 
 export function* loginLines(prefix: string, { logins }: Pick<NodeTotals, 'logins'>): Iterable<string> {
   const family = (part: string, help: string, value: (one: { succeeded: number; failed: number }) => number) => {
-    const samples = Object.entries(logins ?? {}).map(([protocol, counts]) => sample({ protocol }, value(counts)))
+    const samples = Object.entries(logins).map(([protocol, counts]) => sample({ protocol }, value(counts)))
     return lines(prefix, [`auth_attempts${part}_total`, 'counter', help], samples)
   }
   yield* family('', 'Total number of authorization attempts', ({ succeeded, failed }) => succeeded + failed)

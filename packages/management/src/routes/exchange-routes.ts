@@ -126,7 +126,7 @@ async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) =>
     const sum = sums.get(key) ?? { publish_in: 0, publish_out: 0, nack: 0 }
     sum.publish_in += Number(row['published'])
     sum.publish_out += Number(row['routed'])
-    sum.nack += Number(row['nacked'] ?? 0) // Nodes of an older release do not count nacks.
+    sum.nack += Number(row['nacked'])
     sums.set(key, sum)
   }
   return ({ vhost, name }) => {

@@ -187,7 +187,7 @@ async function idleOnly(call: Call, records: readonly QueueRecord[]): Promise<re
   const numbers = await statisticsOf(call, records)
   return records.filter(({ uid }) => {
     const statistics = numbers.get(uid)
-    return statistics !== undefined && (idleSeconds(statistics) ?? -1) >= Number(given)
+    return statistics !== undefined && idleSeconds(statistics) >= Number(given)
   })
 }
 

@@ -125,7 +125,7 @@ async function messageCounts(call: Call, names: readonly VhostName[]): Promise<R
   if (hasColumn(call.query, /message_stats/)) {
     const columns = ['vhost', 'confirmed', 'nacked', 'returned', 'dropped']
     for (const row of (await gatherRows(call, { what: 'exchanges', columns })).rows) {
-      const count = (name: string): number => Number(row[name] ?? 0) // Nodes of an older release do not count these.
+      const count = (name: string): number => Number(row[name])
       const counters = {
         confirm: count('confirmed'),
         nack: count('nacked'),
@@ -150,7 +150,7 @@ async function trafficOf(call: Call): Promise<ReadonlyMap<string, JsonObject>> {
     clusterTotals(call),
     gatherRows(call, { what: 'connections', columns: ['vhost', 'recv_oct', 'send_oct'] }),
   ])
-  const closed = [...totals.values()].flatMap(({ vhostBytes = [] }) => vhostBytes)
+  const closed = [...totals.values()].flatMap(({ vhostBytes }) => vhostBytes)
   const open = rows.map((row) => [String(row['vhost']), Number(row['recv_oct']), Number(row['send_oct'])] as const)
   const sums = new Map<string, Sum>()
   for (const [vhost, recv_oct, send_oct] of [...closed, ...open]) {
@@ -187,7 +187,7 @@ async function putVhost(call: Call, body: JsonObject): Promise<Reply> {
   return CREATED
 }
 
-/** Only the fields that differ: clients write back what they have read, and a change may need a feature flag. */
+/** Only the fields that differ, because clients write back what they have read. */
 function vhostChanges(call: Call, vhost: VhostRecord, body: JsonObject): ActionInput<typeof updateVhost> {
   const [now] = vhostFacts(call.app.metadata, [vhost])
   const { description = now?.description } = body

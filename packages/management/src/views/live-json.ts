@@ -114,18 +114,13 @@ function channelCounters(row: Row): Counters {
     deliver_no_ack: noAck,
     get,
     get_no_ack: getNoAck,
-    nack: numberOf(row, 'nacked'),
+    nack: Number(row['nacked']),
     publish: Number(row['published']),
-    redeliver: numberOf(row, 'redelivered'),
-    get_empty: numberOf(row, 'gets_empty'),
-    return_unroutable: numberOf(row, 'returned'),
-    drop_unroutable: numberOf(row, 'dropped'),
+    redeliver: Number(row['redelivered']),
+    get_empty: Number(row['gets_empty']),
+    return_unroutable: Number(row['returned']),
+    drop_unroutable: Number(row['dropped']),
   }
-}
-
-/** Nodes of an older release do not report every column. */
-function numberOf(row: Row, name: string): number {
-  return Number(row[name] ?? 0)
 }
 
 /** `users` maps channel names to usernames. */
@@ -133,7 +128,7 @@ export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, { app, 
   const channel = String(row['channel_name'])
   return {
     ...pick(row, 'ack_required active activity_status consumer_tag exclusive prefetch_count'),
-    ...nullable(row, 'messages_unacknowledged'), // Nodes of an older release do not report it.
+    ...nullable(row, 'messages_unacknowledged'),
     arguments: plainTable(row['arguments']),
     channel_details: channelDetails(channel, nodeFieldsOf({ app }, row['channel_pid']).node, users.get(channel) ?? ''),
     queue: { name: row['queue_name'] ?? '', vhost: row['vhost'] ?? '' },
@@ -141,7 +136,7 @@ export function consumerJson(row: Row, users: ReadonlyMap<string, Json>, { app, 
   }
 }
 
-/** Specific to Warren. Nodes of an older release do not report these counters. */
+/** Specific to Warren. */
 function consumerStatistics(row: Row, growthOf: GrowthOf): JsonObject {
   const { delivered: deliver, acknowledged: ack } = row
   if (typeof deliver !== 'number' || typeof ack !== 'number') return {}

@@ -132,7 +132,7 @@ export function nodeJson(
     db_dir: snapshot.dataDirectory,
     disk_free_alarm: snapshot.alarms.includes('disk'),
     disk_free_limit: snapshot.diskFreeLimitBytes,
-    enabled_plugins: ['rabbitmq_management', 'rabbitmq_prometheus', ...(snapshot.protocolPlugins ?? [])],
+    enabled_plugins: ['rabbitmq_management', 'rabbitmq_prometheus', ...snapshot.protocolPlugins],
     ...versionsJson(snapshot),
     exchange_types: EXCHANGE_TYPES,
     fd_total: fileDescriptors.totalLimit,
@@ -144,7 +144,7 @@ export function nodeJson(
     os_pid: String(snapshot.osProcessId),
     partitions,
     proc_total: PROCESSES.limit,
-    processors: snapshot.processors ?? 1,
+    processors: snapshot.processors,
     rates_mode: 'basic',
     run_queue: 0,
     running: true,
@@ -176,7 +176,7 @@ export function versionsJson({ rabbitmqVersion, runtimeVersion }: NodeSnapshot) 
   }
 }
 
-function mechanismsJson(enabled: readonly string[] = ['PLAIN', 'AMQPLAIN']): NonNullable<Node['auth_mechanisms']> {
+function mechanismsJson(enabled: readonly string[]): NonNullable<Node['auth_mechanisms']> {
   return Object.entries(AUTH_MECHANISMS).flatMap(([name, description]) =>
     enabled.includes(name) ? [{ name, description, enabled: true }] : [],
   )
@@ -259,13 +259,13 @@ export function messageCounters(sum: Sum): Counters {
     deliver: delivered - noAck - get - getNoAck,
     deliver_get: delivered,
     deliver_no_ack: noAck,
-    disk_reads: sum((one) => one.diskReads ?? 0),
+    disk_reads: sum((one) => one.diskReads),
     disk_writes: sum((one) => one.diskWrites),
     drop_unroutable: sum((one) => one.dropped),
     get,
     get_empty: sum((one) => one.getsEmpty),
     get_no_ack: getNoAck,
-    nack: sum((one) => one.nacked ?? 0),
+    nack: sum((one) => one.nacked),
     publish: sum((one) => one.published),
     redeliver: sum((one) => one.redelivered),
     return_unroutable: sum((one) => one.returned),

@@ -171,15 +171,13 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
   }
 }
 
-/** Absent if an older node leads the queue. */
 function activityFields(statistics: StatisticsJson): Partial<Queue> {
   const { activity } = statistics
-  if (activity === undefined) return {}
   return {
     last_publish_at: activity.lastPublishAt,
     last_delivery_at: activity.lastDeliveryAt,
     activity_known_since: activity.knownSince,
-    idle_seconds: idleSeconds(statistics) ?? 0,
+    idle_seconds: idleSeconds(statistics),
   }
 }
 

@@ -2,7 +2,7 @@
  * Stores in the metadata how many messages each node's shovels have found missing from their source queues, so that a
  * restart of the node does not clear the result.
  */
-import { hasCapability, type Json, type Metadata } from '@warren/model'
+import type { Json, Metadata } from '@warren/model'
 import type { AppControl, Place } from '@warren/operations'
 import { COMPONENT, type MigrationRecord, type Side } from '../state/migration-record.ts'
 import { queueOfShovel } from './carried-queue.ts'
@@ -20,7 +20,6 @@ export function lossesName({ sinceMs: startedMs }: MigrationRecord, node: string
 
 /** Proposes nothing while the counts are unchanged. A failed proposal is repeated by the next call. */
 export async function storeLosses({ node, app }: Place, record: MigrationRecord): Promise<void> {
-  if (!hasCapability(app.metadata.featureFlags, 'storesMigrationLosses')) return
   const { sinceMs, links } = app.shovels.carried()
   const losses = links.flatMap(({ vhost, name, isInward, vanished: count = 0 }): readonly Loss[] => {
     const queue = queueOfShovel(name)

@@ -19,7 +19,6 @@ import {
   PRODUCT_NAME,
   type Section,
   sectionOf,
-  type TranslatedPolicy,
   withObjects,
 } from '@warren/operations'
 import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
@@ -72,8 +71,6 @@ export function adaptDefinitions(
   const policies = sectionOf(original, 'policies').flatMap((item) => {
     const adapted = adaptPolicy(item, {
       version: policyVersion,
-      featureFlags: metadata.featureFlags,
-      isOperatorPolicy: false,
       refusal: ({ origin: _origin, ...policy }) => refusal(adaption, 'policies', policy),
     })
     return noted(adaption, 'policy', item, adapted)
@@ -109,7 +106,7 @@ function noted(
   { differences }: Adaption,
   kind: string,
   { vhost, name }: JsonObject,
-  { policies, changes }: TranslatedPolicy,
+  { policies, changes }: AdaptedPolicy,
 ): readonly JsonObject[] {
   const [isLeftOut, means] = [policies.length === 0, changes.join('; ')]
   if (changes.length > 0) differences.push({ kind, vhost: String(vhost), name: String(name), isLeftOut, means })
@@ -185,9 +182,7 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
   const adapted = adaptPolicy(
     { ...rule, name: name ?? '', origin },
     {
-      featureFlags: adaption.metadata.featureFlags,
       version: adaption.policyVersion,
-      isOperatorPolicy: true,
       refusal: (value) => refusal(adaption, 'parameters', { ...fields, value }),
     },
   )
@@ -199,25 +194,28 @@ function leftOutText(item: JsonObject, error: DomainError): string {
   return domainErrorText(error).text
 }
 
+interface AdaptedPolicy {
+  /** Empty if the policy is skipped. */
+  readonly policies: readonly JsonObject[]
+  readonly changes: readonly string[]
+}
+
 interface PolicySetting {
   /** The release of RabbitMQ; undefined for a file that Warren exported. */
   readonly version: string | undefined
-  readonly isOperatorPolicy: boolean
-  readonly featureFlags: ReadonlySet<string>
   /** The error with which this cluster would refuse the policy. */
   refusal(policy: JsonObject): DomainError | undefined
 }
 
 /**
  * Prepares a policy of RabbitMQ for a migration: removes the keys that Warren refuses, and adds its origin.
- * `policies` is empty if the policy is skipped.
  */
-function adaptPolicy(item: JsonObject, { version, refusal, ...origin }: PolicySetting): TranslatedPolicy {
+function adaptPolicy(item: JsonObject, { version, refusal }: PolicySetting): AdaptedPolicy {
   const { policy, changes } = withoutRefused(item, refusal)
   if (policy === undefined) return { policies: [], changes }
   // Both clusters run at the same time, so a node of RabbitMQ is never a member of this one.
-  const translated = importedPolicy(policy, { ...origin, version, isMember: () => false })
-  return { policies: translated.policies, changes: [...changes, ...translated.changes] }
+  const imported = importedPolicy(policy, { version, isMember: () => false })
+  return { policies: [imported.policy], changes: [...changes, ...imported.changes] }
 }
 
 function withoutRefused(

@@ -5,8 +5,7 @@ import { type Json, listedNodes, type Metadata, type PolicyDefinition, policyOri
 import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions } from '../definitions/definition-document.ts'
 import { definitionSections } from '../definitions/export-definitions.ts'
 import { checkDefinitions, importDefinitions } from '../definitions/import-definitions.ts'
-import { importedPolicy, originField, parseOrigin } from '../imported-policies/imported-policy.ts'
-import { definitionOf } from '../imported-policies/rabbitmq-policy.ts'
+import { definitionOf, originField, parseOrigin } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import type { BackupSelection } from './backup-selection.ts'
@@ -84,7 +83,6 @@ export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsT
 
 /** A policy that names absent nodes would leave its queues with fewer mirrors than they had. */
 export function forMembers({ app }: Place, policy: JsonObject, warn: (text: string) => void): JsonObject {
-  const { featureFlags } = app.metadata
   const isMember = (node: Json): boolean => [...app.metadata.members()].some(({ name }) => name === node)
   const nodes = listedNodes(definitionOf(policy) as PolicyDefinition) // Checked there.
   const origin = parseOrigin(policy['origin'])
@@ -93,8 +91,5 @@ export function forMembers({ app }: Place, policy: JsonObject, warn: (text: stri
   warn(
     `policy '${policy['name']}' in vhost '${policy['vhost']}' names nodes that are not members: its ha-mode acts as exactly ${nodes.length}`,
   )
-  const foreign = { ...policy, ...originField(policyOrigin(origin?.rabbitmqVersion, true, origin?.keepsClassicQueues)) }
-  if (origin !== undefined) return foreign
-  const source = { version: undefined, isOperatorPolicy: false, featureFlags, isMember }
-  return importedPolicy(foreign, source).policies[0] ?? foreign
+  return { ...policy, ...originField(policyOrigin(origin?.rabbitmqVersion, true, origin?.keepsClassicQueues)) }
 }

@@ -25,8 +25,7 @@ import {
   servedResource,
 } from '@warren/model'
 import { OPERATOR_POLICY, type Section } from '../definitions/definition-document.ts'
-import { parseOrigin } from '../imported-policies/imported-policy.ts'
-import { definitionOf } from '../imported-policies/rabbitmq-policy.ts'
+import { definitionOf, parseOrigin } from '../imported-policies/imported-policy.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { addressOf, addUpstream, argumentOf, type BackupCatalog, routeOf, sourceOf } from './backup-catalog.ts'
 import { CLUSTER_SECTIONS, isLink } from './backup-definitions.ts'

@@ -31,7 +31,6 @@ export const resetLoginCounts = defineAction({
   run: ({ app }) => ok(app.forgetLogins()),
 })
 
-/** An older node refuses this action, and applies the new limits at its next sample, within 250 ms. */
 export const checkResources = defineAction({
   name: 'checkResources',
   summary: "Compare a node's memory and disk use with the limits",
@@ -83,7 +82,7 @@ type LoginRow = {
 
 /** Authentication attempts under RabbitMQ's column names. Protocols without attempts are omitted. */
 export function loginRows({ logins }: Pick<NodeTotals, 'logins'>): readonly LoginRow[] {
-  const rows = Object.entries(logins ?? {}).map(([protocol, { succeeded, failed }]) => ({
+  const rows = Object.entries(logins).map(([protocol, { succeeded, failed }]) => ({
     protocol,
     auth_attempts: succeeded + failed,
     auth_attempts_failed: failed,

@@ -47,7 +47,7 @@ type MemberView = NodeView & {
 }
 
 function memberView(view: NodeView): MemberView {
-  return { ...view, reachable_nodes: view.reaches, unreachable_since: view.misses_since ?? {}, advice: view.way_out }
+  return { ...view, reachable_nodes: view.reaches, unreachable_since: view.misses_since, advice: view.way_out }
 }
 
 export type ClusterFacts = {

@@ -19,13 +19,13 @@ import { lateReplicas } from './late-replicas.ts'
 export interface NodeAlarm {
   readonly node: string
   readonly resource: LocalAlarm
-  /** Milliseconds since 1970; undefined for an older node. */
+  /** Milliseconds since 1970. */
   readonly sinceMs: number | undefined
 }
 
 export function alarmsOf(snapshots: readonly NodeSnapshot[]): readonly NodeAlarm[] {
   return snapshots.flatMap(({ name: node, alarms, alarmsSinceMs }) =>
-    alarms.map((resource) => ({ node, resource, sinceMs: alarmsSinceMs?.[resource] })),
+    alarms.map((resource) => ({ node, resource, sinceMs: alarmsSinceMs[resource] })),
   )
 }
 
@@ -169,7 +169,7 @@ export const listAlarms = defineAction({
     const found = alarmsOf(snapshots)
     const alarms = found.map(({ node, resource, sinceMs = null }): Alarm => ({ node, resource, since: sinceMs }))
     // Only ctl shows these, because a user of the HTTP API must not learn the names of other vhosts.
-    const ofVhosts = snapshots.flatMap(({ name: node, vhostAlarms = [] }) =>
+    const ofVhosts = snapshots.flatMap(({ name: node, vhostAlarms }) =>
       vhostAlarms.map(({ vhost, resource }) => ({ node, vhost, resource })),
     )
     const ofStandby = place.app.standby.status().alarms.filter(({ node }) => node !== place.node.name)

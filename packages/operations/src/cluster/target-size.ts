@@ -12,7 +12,7 @@ type TargetSizeShortfall = { readonly online: number; readonly target: number }
 /** Undefined once the cluster has as many members as its target size. As in RabbitMQ, they need not be running. */
 export function targetSizeShortfall(node: NodeControl): TargetSizeShortfall | undefined {
   const members = [...(node.app()?.metadata.members() ?? [])]
-  const target = node.snapshot().targetClusterSize ?? 1
+  const target = node.snapshot().targetClusterSize
   if (nodeGroupCount(members) >= target) return undefined
   const running = members.filter((member) => member.running)
   return { online: onlineGroupCount(members, running), target }

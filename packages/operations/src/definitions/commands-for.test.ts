@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { EVENT_EXCHANGE, RABBITMQ_4_DEFINITIONS } from '@warren/model'
+import { EVENT_EXCHANGE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { OperatorCluster, QUORUM, unwrap } from '../../test-support/operator-cluster.ts'
 import { commandsFor } from './commands-for.ts'
@@ -86,12 +86,6 @@ test('a password hash from RabbitMQ must at least be base64', () => {
   expect(read('users', { ...USER, password_hash: 'my secret' }, { isFromRabbitmq: true }).ok).toBe(false)
 })
 
-test('global parameters are skipped until their feature flag is enabled', () => {
-  const cluster = new OperatorCluster('a', { disabledFlag: 'parameters' })
-
-  expect(read('global_parameters', { name: 'g', value: 1 }, {}, cluster)).toEqual(accepted([], 'feature flag'))
-})
-
 test('the field "type" of a queue is ignored with a warning', () => {
   expect(read('queues', { ...QUEUE, type: 'quorum' })).toMatchObject(accepted([{ arguments: [] }], 'x-queue-type'))
 })
@@ -159,10 +153,4 @@ test('a new binding to a queue that is down is not dropped silently', () => {
   cluster.stop('b')
 
   expect(read('bindings', BINDING, {}, cluster)).toMatchObject(accepted([{ kind: 'bind' }]))
-})
-
-test('the event exchange is not enabled without its feature flag', () => {
-  const cluster = new OperatorCluster('a', { disabledFlag: RABBITMQ_4_DEFINITIONS.name })
-
-  expect(read('exchanges', { ...EXCHANGE, name: EVENT_EXCHANGE }, {}, cluster)).toEqual(accepted([]))
 })

@@ -21,7 +21,6 @@ import {
   type DeclareQueue,
   EVENT_EXCHANGE,
   type FormerQueue,
-  hasCapability,
   isMqttQueue,
   isQueueType,
   isReservedName,
@@ -33,13 +32,12 @@ import {
   type SetPolicy,
   stripLineBreaks,
   VHOST_LIMITS,
-  withCopiedPriorities,
   withDefaultType,
 } from '@warren/model'
 import { hashingAlgorithm } from '../access/users.ts'
+import { keepingMeaning } from '../formats/translated-policy.ts'
 import {
   extendedOrigin,
-  keepingMeaning,
   ORIGIN_FORM,
   parseOrigin,
   removesFromClassicQueues,
@@ -234,14 +232,9 @@ function parameterCommands(context: ImportContext, item: JsonObject): readonly C
   return [command.value]
 }
 
-function globalParameterCommands({ place, warn }: ImportContext, item: JsonObject): readonly Command[] {
+function globalParameterCommands(_context: ImportContext, item: JsonObject): readonly Command[] {
   const name = textField(item, 'name')
   if (name === 'cluster_name') return [{ kind: 'setClusterName', name: textField(item, 'value') }]
-  // Every export of RabbitMQ has global parameters, so they must not fail an import during an upgrade.
-  if (!hasCapability(place.app.metadata.featureFlags, 'storesParameters')) {
-    warn("skipped: the feature flag 'parameters' is not enabled")
-    return []
-  }
   const value = stringifyJson(item['value'] === null ? null : requiredField(item, 'value'))
   return [{ kind: 'setParameter', component: '', vhost: '', name, value }]
 }
@@ -327,7 +320,7 @@ function copiedPriorities(context: ImportContext, item: JsonObject): Pick<Declar
   if (item['default_priorities'] === undefined && context.predatesStrictPriorities !== true) return {}
   const priorities = integerField(item, 'default_priorities', 2)
   if (priorities !== 2 && priorities !== 32) throw new InvalidDefinition('"default_priorities" must be 2 or 32')
-  return withCopiedPriorities(priorities, context.place.app.metadata.featureFlags)
+  return { quorumDefaults: { priorities } }
 }
 
 function isRestoredServerNamed({ isCopy }: ImportContext, name: string): boolean {
@@ -398,7 +391,7 @@ function bindingCommands(context: ImportContext, item: JsonObject): readonly Com
 /** A file that mentions the event exchange comes from a broker on which it was enabled. */
 function eventExchangeCommands({ place: { app } }: ImportContext, vhost: VhostName): readonly Command[] {
   const isMissing = app.metadata.exchange(vhost, EVENT_EXCHANGE) === undefined
-  return isMissing && hasCapability(app.metadata.featureFlags, 'hasEventExchange') ? [eventExchangeCommand(vhost)] : []
+  return isMissing ? [eventExchangeCommand(vhost)] : []
 }
 
 function destinationOf(item: JsonObject): BindingDestination {

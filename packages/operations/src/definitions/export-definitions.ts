@@ -237,7 +237,7 @@ function isPredeclared(exchange: string): boolean {
   return exchange === '' || exchange.startsWith('amq.')
 }
 
-/** RabbitMQ would refuse its type. A user's exchange from an earlier version may have the same name. */
+/** RabbitMQ would refuse its type. A user's exchange may have the same name. */
 function isSchedule(exchange: ExchangeRecord | undefined): boolean {
   return exchange?.name === SCHEDULE_EXCHANGE && exchange.type === 'x-delayed-message' && exchange.internal
 }

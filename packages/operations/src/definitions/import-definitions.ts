@@ -207,8 +207,8 @@ export function prepareImport(metadata: Metadata, document: JsonObject, options:
   }
   const version = rabbitmqVersionOf(document)
   for (const section of ['policies', 'parameters'] as const) {
-    const items = sectionOf(document, section).flatMap((item, index) => {
-      const { items: imported, changes } = withOrigin(metadata, version, section, item)
+    const items = sectionOf(document, section).map((item, index) => {
+      const { item: imported, changes } = withOrigin(metadata, version, section, item)
       for (const change of changes) warnings.push(`${definitionLabel(section, item, index)}: ${change}`)
       return imported
     })
@@ -228,18 +228,14 @@ function withOrigin(
   version: string | undefined,
   section: 'policies' | 'parameters',
   item: JsonObject,
-): { readonly items: readonly JsonObject[]; readonly changes: readonly string[] } {
+): { readonly item: JsonObject; readonly changes: readonly string[] } {
   const isMember = (node: Json): boolean => [...metadata.members()].some(({ name }) => name === node)
   const isOperatorPolicy = section === 'parameters'
   const isPolicy = !isOperatorPolicy || item['component'] === OPERATOR_POLICY
   const { origin = null, ...fields } = item
-  if (!isPolicy || (version === undefined && origin === null)) return { items: [item], changes: [] }
+  if (!isPolicy || (version === undefined && origin === null)) return { item, changes: [] }
   const rule = withObjects(isOperatorPolicy ? (item['value'] ?? null) : item)
-  if (!isJsonObject(rule) || typeof item['name'] !== 'string') return { items: [item], changes: [] }
-  const { policies, changes } = importedPolicy(
-    { ...rule, name: item['name'], origin },
-    { version, isOperatorPolicy, isMember, featureFlags: metadata.featureFlags },
-  )
-  const items = isOperatorPolicy ? policies.map((policy) => operatorPolicyItem(fields, policy)) : policies
-  return { items, changes }
+  if (!isJsonObject(rule) || typeof item['name'] !== 'string') return { item, changes: [] }
+  const { policy, changes } = importedPolicy({ ...rule, name: item['name'], origin }, { version, isMember })
+  return { item: isOperatorPolicy ? operatorPolicyItem(fields, policy) : policy, changes }
 }

@@ -50,7 +50,7 @@ test.each([
   expect(attention.includes('amy')).toBe(own === 'amy')
 })
 
-test('a node that is older or does not respond is asked briefly about workers, and the other findings remain', async () => {
+test('a node that does not respond is asked briefly about workers, and the other findings remain', async () => {
   const timeouts = []
   const askPeer = async (_id, { kind }, timeoutMs) => {
     if (kind !== 'workerFindings') return ok(FINDINGS.slice(0, 1))

@@ -80,7 +80,8 @@ describe('the findings of the cluster', () => {
 
   test('an alarm counts the blocked connections', async () => {
     const cluster = new OperatorCluster('a')
-    cluster.node.snapshot = () => ({ name: 'rabbit@a', alarms: ['disk'] })
+    const usual = cluster.node.snapshot()
+    cluster.node.snapshot = () => ({ ...usual, alarms: ['disk'] })
     cluster.app.clients.eachConnection = () => [{ state: 'blocked' }, { state: 'running' }]
 
     expect(await cluster.result(listFindings)).toMatchObject([{ type: 'alarm', facts: { connections_blocked: 1 } }])
@@ -149,7 +150,8 @@ describe('the health report', () => {
 
   test('alarms and the backlogs of dormant sessions are counted', async () => {
     const cluster = new OperatorCluster('a')
-    cluster.node.snapshot = () => ({ alarms: ['disk', 'memory'] })
+    const usual = cluster.node.snapshot()
+    cluster.node.snapshot = () => ({ ...usual, alarms: ['disk', 'memory'] })
     cluster.app.queueActivity = () => ({ dormantSessionBacklogs: 3 })
 
     expect(await countsOf(cluster, 'alarm')).toMatchObject([{ count: 2 }])

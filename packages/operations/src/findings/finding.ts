@@ -19,7 +19,7 @@ type FindingDetails = {
 
 export type Finding = { readonly type: FindingType } & FindingDetails
 
-/** A finding as nodes send it to each other. Older nodes know only the code. */
+/** A finding as nodes send it to each other. */
 export type CodedFinding = { readonly code: FindingCode } & FindingDetails
 
 /** The findings that every node derives from the metadata and the heartbeats, with their severity. */
@@ -36,7 +36,6 @@ export const CLUSTER_FINDINGS = {
   replicas_out_of_sync: 'warning',
   under_replicated: 'warning',
   paused: 'warning',
-  rate_limit_ignored: 'warning',
   policy_discards_messages: 'warning',
   standby_lagging: 'warning',
   standby_incomplete: 'warning',
@@ -75,7 +74,7 @@ export type FindingType = keyof typeof CLUSTER_FINDINGS | keyof typeof NODE_FIND
 
 /**
  * The code is a type's released name, and differs for these types. Responses, metrics, stored mutes and messages between
- * nodes have the code, because programs and older nodes match it.
+ * nodes have the code, because programs match it.
  */
 const CODE_OF_TYPE = {
   queue_unavailable: 'not_served',

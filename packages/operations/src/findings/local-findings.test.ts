@@ -27,7 +27,7 @@ test.each([
 
 test.each([
   [{ 'rabbit@b': 9, 'rabbit@c': 5 }, 5],
-  [undefined, null],
+  [{}, null],
 ])('a partition with the times %j began at %s', (times, since) => {
   const { app } = new OperatorCluster()
   app.partitions = () => [{ node: 'rabbit@a', cannotReach: ['rabbit@b', 'rabbit@c'] }]

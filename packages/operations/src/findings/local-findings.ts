@@ -79,7 +79,7 @@ export function stallFindings({ name, lastStall }: NodeSnapshot): readonly Findi
 
 /** Several nodes usually refuse the same copy, which is reported once. */
 export function duplicateFindings(snapshots: readonly NodeSnapshot[]): readonly Finding[] {
-  const all = snapshots.flatMap(({ duplicates = [] }) => duplicates)
+  const all = snapshots.flatMap(({ duplicates }) => duplicates)
   const distinct = new Map(all.map((duplicate) => [`${duplicate.member} ${duplicate.copyAddress}`, duplicate]))
   return Array.from(distinct.values(), ({ member: name, address, copyName, copyAddress, sinceMs }) =>
     findingOf(
@@ -101,7 +101,7 @@ function degradationFindings(app: AppControl): readonly Finding[] {
 /** The members as this node sees them. */
 export function memberFindings(app: AppControl): readonly Finding[] {
   const { quorumAdvice, metadata } = app
-  const missed = new Map(Object.entries(app.view().misses_since ?? {}))
+  const missed = new Map(Object.entries(app.view().misses_since))
   const firstMissed = (names: readonly string[]): number | null => {
     const times = names.flatMap((name) => missed.get(name) ?? [])
     return times.length === 0 ? null : Math.min(...times)
@@ -148,7 +148,7 @@ export function domainFindings(metadata: Metadata, report: FailureDomains): read
   ]
 }
 
-export function clockFindings({ name, clockAheadMs = 0 }: NodeSnapshot): readonly Finding[] {
+export function clockFindings({ name, clockAheadMs }: NodeSnapshot): readonly Finding[] {
   if (Math.abs(clockAheadMs) <= CLOCK_OFFSET_MS_MAX) return []
   return [findingOf('clock_skew', { kind: 'node', name }, { ahead_ms: clockAheadMs })]
 }
@@ -163,7 +163,7 @@ function futureStreamFindings(app: AppControl): readonly Finding[] {
 }
 
 /** The object has the name of the setting, so that an intended difference can be muted alone. */
-export function settingFindings({ differingSettings = [] }: NodeSnapshot): readonly Finding[] {
+export function settingFindings({ differingSettings }: NodeSnapshot): readonly Finding[] {
   return differingSettings.map(({ setting, values }) =>
     findingOf('setting_differs', { kind: 'cluster', name: setting }, { setting, values }),
   )

@@ -39,7 +39,6 @@ const MUTABLE_TYPES = [
   'too_few_disc_nodes',
   'upgrade_unfinished',
   'paused',
-  'rate_limit_ignored',
   'policy_discards_messages',
   'shovel_down',
   'link_down',
@@ -160,7 +159,7 @@ async function objectNamed(
   if (subject === 'site') return [...metadata.allMembers()].some(({ site }) => site === name) ? { name } : undefined
   if (subject === 'cluster') return metadata.clusterName === name ? { name } : undefined
   if (subject === 'setting')
-    return place.node.snapshot().differingSettings?.some(({ setting }) => setting === name) ? { name } : undefined
+    return place.node.snapshot().differingSettings.some(({ setting }) => setting === name) ? { name } : undefined
   if (subject === 'zone')
     return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
   const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)

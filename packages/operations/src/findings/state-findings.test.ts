@@ -68,11 +68,3 @@ test('a converted queue is not served while too few of its new replicas are runn
     facts: { state: 'minority', in_sync: 1, in_step: 1, needed: 2 },
   })
 })
-
-test('an older node with a replica of a rate-limited queue is named', () => {
-  const [record, members] = queueIn('abc', { ...QUORUM, deliveryRate: { perSecond: 1, burst: 1 } }, 'abc')
-  for (const member of members.values()) member.featureFlags = ['warren_0.4.0']
-  expect(stateFindings(record, members)).toEqual([])
-  members.get('b').featureFlags = []
-  expect(stateFindings(record, members)).toMatchObject([{ type: 'rate_limit_ignored', facts: { nodes: ['b'] } }])
-})

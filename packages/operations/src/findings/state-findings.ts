@@ -12,7 +12,6 @@ import {
   replicasMin,
   replicasWanted,
   roleOf,
-  supportsCapability,
   valuesOf,
 } from '@warren/model'
 import { isInMinority, isQueueDown, type Members, synchronisedMirrors } from '../queues/queue-view.ts'
@@ -51,19 +50,10 @@ export function isAtRisk(record: QueueRecord, members: Members): boolean {
 export function stateFindings(record: QueueRecord, members: Members): readonly Finding[] {
   const wanted = replicasWanted(record, nodeGroupCount(members.values()))
   const isComplete = replicasInSync(record) >= Math.max(wanted, 1 + record.mirrors.length) && !isBelowMinimum(record)
-  const missing = isComplete ? NONE : shortfalls(record, members, wanted)
-  const found =
-    record.settings.deliveryRate === undefined ? missing : [...missing, ...ignoredRateLimit(record, members)]
+  const found = isComplete ? NONE : shortfalls(record, members, wanted)
   const { vhost, name, pausedAtMs } = record
   if (pausedAtMs === undefined) return found
   return worstFirst([findingOf('paused', { kind: 'queue', vhost, name }, {}, pausedAtMs), ...found])
-}
-
-/** An older node accepts the argument as it accepts any unknown one, and would lead the queue without the limit. */
-function ignoredRateLimit({ vhost, name, leader, mirrors }: QueueRecord, members: Members): readonly Finding[] {
-  const replicas = [leader, ...mirrors].flatMap((node) => members.get(node) ?? [])
-  const nodes = replicas.filter((node) => !supportsCapability(node, 'limitsDeliveryRates')).map((node) => node.name)
-  return nodes.length === 0 ? NONE : [findingOf('rate_limit_ignored', { kind: 'queue', vhost, name }, { nodes })]
 }
 
 function shortfalls(record: QueueRecord, members: Members, wanted: number): readonly Finding[] {

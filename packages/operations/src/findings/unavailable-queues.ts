@@ -25,7 +25,7 @@ export const lastSizesOnNode = defineAction({
 
 /**
  * The newest measurement of each of these queues that is down. All nodes are asked, because this one may have started
- * after the failure. A node of an older release has no measurements, and its refusal is ignored.
+ * after the failure.
  */
 export async function lastKnownSizes(
   place: Place,

@@ -1,11 +1,4 @@
-/**
- * Gives an imported policy its origin, with which it keeps the meaning that it had (decision 0085). In a definitions
- * file the origin is the field `origin` of a policy, or of the parameter that holds an operator policy.
- */
-
-import { isDeepStrictEqual } from 'node:util'
 import {
-  hasCapability,
   isAtLeast,
   isForQueueType,
   type Json,
@@ -18,30 +11,31 @@ import {
   type PolicyRecord,
   type PolicyTarget,
   parsePolicyDefinition,
-  policyDefinitionText,
   policyOrigin,
   type SetOperatorPolicy,
   type SetPolicy,
 } from '@warren/model'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
-import { definitionOf, type TranslatedPolicy, translatePolicy } from './rabbitmq-policy.ts'
 
-type PolicyCommand = SetPolicy | SetOperatorPolicy
+export type PolicyCommand = SetPolicy | SetOperatorPolicy
+
+export interface ImportedPolicy {
+  readonly policy: JsonObject
+  /** How the policy's meaning differs from its text. */
+  readonly changes: readonly string[]
+}
 
 export interface PolicySource {
   /** The release of RabbitMQ that exported the file. Undefined for any other file. */
   readonly version: string | undefined
-  readonly isOperatorPolicy: boolean
-  /** Those of this cluster. */
-  readonly featureFlags: ReadonlySet<string>
   isMember(node: Json): boolean
 }
 
 /** An origin has only the first two numbers, so that the export of a later patch release changes nothing. */
 const RELEASE = /^\d{1,4}\.\d{1,4}(?!\d)/
 /** A version that cannot be parsed counts as this release. It also excludes classic queues for the most keys. */
-const LATE_3 = '3.13'
-const CLASSIC_TARGETS: readonly Json[] = ['all', 'queues', 'classic_queues']
+export const LATE_3 = '3.13'
+export const CLASSIC_TARGETS: readonly Json[] = ['all', 'queues', 'classic_queues']
 const QUORUM_TARGETS: readonly Json[] = ['all', 'queues', 'quorum_queues']
 
 export const ORIGIN_FORM =
@@ -82,26 +76,21 @@ export function originField(origin: PolicyOrigin | undefined): { readonly origin
   }
 }
 
-/** Adds the origin to a policy of a file, or translates the policy if older nodes could not read an origin. */
-export function importedPolicy(given: JsonObject, source: PolicySource): TranslatedPolicy {
+/** Adds the origin to a policy of a file. */
+export function importedPolicy(given: JsonObject, source: PolicySource): ImportedPolicy {
   const { origin: field, ...policy } = given
   const stated = parseOrigin(field)
-  if (stated === 'invalid') return { policies: [given], changes: [] } // `commandsFor` reports it.
+  if (stated === 'invalid') return { policy: given, changes: [] } // `commandsFor` reports it.
   const definition = definitionOf(policy) as PolicyDefinition // Not validated yet, so only names and lists are read.
   const nodes = listedNodes(definition)
   const origin = stated ?? originInFile(nodes, source)
-  if (origin === undefined) return { policies: [given], changes: [] }
+  if (origin === undefined) return { policy: given, changes: [] }
 
   const isForeign = origin.hasForeignNodes === true && nodes !== undefined
-  // A translation would exclude the classic queues. Without one, the import names the missing feature flag.
-  const isTranslated = !hasCapability(source.featureFlags, 'storesPolicyOrigins') && !origin.keepsClassicQueues
-  if (isTranslated) return withoutOrigin(policy, origin, source)
   const placed = isForeign ? [`ha-mode nodes names nodes of another cluster, and acts as exactly ${nodes.length}`] : []
   const applyTo = String(policy['apply-to'] ?? 'all') as PolicyTarget // Only compared.
   return {
-    policies: [
-      { ...policy, ...originField(policyOrigin(origin.rabbitmqVersion, isForeign, origin.keepsClassicQueues)) },
-    ],
+    policy: { ...policy, ...originField(policyOrigin(origin.rabbitmqVersion, isForeign, origin.keepsClassicQueues)) },
     // A policy that states its origin was reported when it got it.
     changes: stated === undefined ? [...placed, ...meaningNotes({ applyTo, definition, origin })] : [],
   }
@@ -118,18 +107,6 @@ function originInFile(
 ): PolicyOrigin | undefined {
   if (version === undefined) return undefined
   return policyOrigin(RELEASE.exec(version)?.[0] ?? LATE_3, nodes !== undefined && !nodes.some(isMember))
-}
-
-function withoutOrigin(policy: JsonObject, origin: PolicyOrigin, source: PolicySource): TranslatedPolicy {
-  const { rabbitmqVersion: version, hasForeignNodes } = origin
-  if (version !== undefined) return translatePolicy(policy, { ...source, version, isMember: () => !hasForeignNodes })
-  const definition = definitionOf(policy)
-  const count = listedNodes(definition as PolicyDefinition)?.length // Checked there.
-  if (count === undefined) return { policies: [policy], changes: [] }
-  return {
-    policies: [{ ...policy, definition: { ...definition, 'ha-mode': 'exactly', 'ha-params': count } }],
-    changes: [`ha-mode nodes names nodes of another cluster and becomes exactly ${count}`],
-  }
 }
 
 /** The ways in which an imported policy differs from the same policy without an origin, or from its source. */
@@ -178,34 +155,6 @@ export function removesFromClassicQueues(metadata: Metadata, command: PolicyComm
   return losesClassicQueues(known, { applyTo, definition: parsed.value, origin: command.origin })
 }
 
-/**
- * A tool that owns a policy writes its original back over the result of `translatePolicy`. That must not change the
- * policy's meaning, so the original gets an origin. Until the cluster can store one, the translation stays.
- */
-export function keepingMeaning<Written extends PolicyCommand>(metadata: Metadata, command: Written): Written {
-  // Older nodes would remove the policy from its classic queues. With the origin stated, the command is refused instead.
-  const mayExtend = hasCapability(metadata.featureFlags, 'extendsImportedPolicies')
-  const extended = mayExtend ? undefined : extendedOrigin(metadata, command)
-  if (extended !== undefined) return { ...command, origin: extended }
-
-  const known =
-    command.kind === 'setPolicy' && command.origin === undefined ? storedPolicy(metadata, command) : undefined
-  if (known === undefined || known.origin !== undefined) return command
-  const isSameRule = known.pattern === command.pattern && known.applyTo === command.applyTo
-  const parsed = parsePolicyDefinition(command.definition)
-  if (!isSameRule || !parsed.ok || isDeepStrictEqual(parsed.value, known.definition)) return command
-
-  const nodes = listedNodes(parsed.value)
-  const hasForeignNodes = nodes !== undefined && ![...metadata.members()].some(({ name }) => nodes.includes(name))
-  const counted = hasForeignNodes ? { ...parsed.value, 'ha-mode': 'exactly', 'ha-params': nodes.length } : parsed.value
-  const forQuorum = { rabbitmqVersion: LATE_3 }
-  const isForQuorum =
-    CLASSIC_TARGETS.includes(known.applyTo) &&
-    keyExcludingClassic({ applyTo: known.applyTo, definition: parsed.value, origin: forQuorum }) !== undefined &&
-    isDeepStrictEqual(known.definition, { ...counted, 'dead-letter-strategy': 'at-most-once' })
-  if (!isForQuorum && !isDeepStrictEqual(known.definition, counted)) return command
-
-  return hasCapability(metadata.featureFlags, 'storesPolicyOrigins')
-    ? { ...command, origin: policyOrigin(isForQuorum ? LATE_3 : undefined, hasForeignNodes) }
-    : { ...command, definition: policyDefinitionText(known.definition) }
+export function definitionOf({ definition }: JsonObject): JsonObject {
+  return isJsonObject(definition) ? definition : {}
 }

@@ -150,10 +150,9 @@ function textOf({ clientProperties }: ConnectionFacts, property: string): string
 }
 
 const LIST_QUERY = z.object({
-  /** Older nodes refuse `exchanges`, `logins` and `usage`. */
   what: z.enum(['connections', 'channels', 'consumers', 'exchanges', 'logins', 'usage']),
   columns: STRINGS,
-  /** Only the rows with these process ids. Older nodes ignore this field. */
+  /** Only the rows with these process ids. */
   pids: STRINGS.optional(),
 })
 export type ListQuery = z.output<typeof LIST_QUERY>

@@ -115,18 +115,6 @@ describe('starting a move', () => {
 
     expect(await move(place, { isDryRun: false })).toEqual(failure('unavailable', 'too many jobs'))
   })
-
-  test.each([
-    [{ kind: 'first', count: 1 }, true],
-    [{ kind: 'found', filter: { contains: 'a' } }, true],
-    [{ kind: 'first', count: 1, filter: { contains: 'a' } }, false],
-  ])('on an older leader works unless that leader would ignore the filter: %j', async (select, isOk) => {
-    const { place } = setUp()
-    place.app.peer = async ({ kind }) =>
-      kind === 'move' ? { forecast: {} } : Promise.reject(new Error('unknown query'))
-
-    expect((await move(place, { select }, { ...recordOf(place, 'source'), leader: 'id-b' })).ok).toBe(isOk)
-  })
 })
 
 const publish = (name, ...routingKeys) => ({ kind: 'publish', name, routingKeys })
@@ -148,10 +136,10 @@ test.each([
   [{ skipped_reasons: { not_matched: 5, gone: 1 } }, ALL, containing(['1 skipped (gone)'])],
   [{ skipped_reasons: { gone: 1 } }, { kind: 'first', count: 2 }, []],
   [{ skipped_reasons: { gone: 1 } }, { kind: 'first', count: 3 }, containing(['1 skipped (gone)'])],
-  [{ skipped: 4 }, ALL, ['4 skipped']],
-  [{ skipped: 4 }, { kind: 'found' }, []],
 ])('the shortfall of a job with %j that selected %j names only its problems', (facts, select, lines) => {
-  expect(jobShortfall({ id: '1', state: 'done', reason: null, done: 2, skipped: 0, ...facts }, select)).toEqual(lines)
+  expect(
+    jobShortfall({ id: '1', state: 'done', reason: null, done: 2, skipped_reasons: {}, ...facts }, select),
+  ).toEqual(lines)
 })
 
 describe('the jobs of the cluster', () => {

@@ -59,11 +59,9 @@ export const moveMessages = defineQueueAction({
     if (!roleOf(queue.name).isReadable) return refusal('rejected', 'commit or roll back the transactions instead')
     const problem = destinationProblem(context.app.metadata, queue, input)
     if (problem !== undefined) return problem
-    const { select } = input
     const user = context.user?.principal
     const order = { ...input, user: user?.name, isLimited: user !== undefined && user.permissions === undefined }
-    const action = select.kind === 'first' && select.filter !== undefined ? startFilteredMove : startMove
-    const started = await runOnQueue(context, action, queue, order)
+    const started = await runOnQueue(context, startMove, queue, order)
     if (!started.ok) return started
     if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
@@ -115,7 +113,7 @@ export const startMove = defineQueueAction({
   run: async (place, order, uid) => ok(await startJob(place, order, uid)),
 })
 
-/** An older leader would ignore the filter of a `first` selection. The separate name makes it refuse the order. */
+/** A node of 0.7.0 sends a `first` selection with a filter under this name. */
 export const startFilteredMove = { ...startMove, name: 'moveFirstMatching' }
 
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
@@ -222,11 +220,7 @@ export function jobShortfall(job: JobFacts, select: MoveSelection): readonly str
   const problems =
     job.state === 'done' ? [] : [`job ${job.id} ${job.state}${job.reason === null ? '' : `: ${job.reason}`}`]
   if (select.kind === 'first' && job.done >= select.count) return problems
-  const counts: Readonly<Record<string, number | undefined>> | undefined = job.skipped_reasons
-  if (counts === undefined) {
-    // An older leader reports no reasons, and counts the messages that did not match the filter as skipped too.
-    return job.skipped > 0 && select.kind !== 'found' ? [...problems, `${job.skipped} skipped`] : problems
-  }
+  const counts: Readonly<Record<string, number | undefined>> = job.skipped_reasons
   const skipped = Object.entries(SKIP_REASON_TEXTS).filter(([reason]) => counts[reason] !== undefined)
   return [...problems, ...skipped.map(([reason, text]) => `${counts[reason]} skipped (${reason}): ${text}`)]
 }

@@ -87,7 +87,7 @@ export function mergeSnapshots(own: NodeSnapshot, siblings: readonly NodeSnapsho
   const diskWork = (kind: keyof DiskSnapshot): DiskWork => disks.map((disk) => disk[kind]).reduce(addNumbers)
   const sum = (figure: (snapshot: NodeSnapshot) => number): number => all.reduce((total, one) => total + figure(one), 0)
   const partBytes = (name: string): number => sum(({ memory }) => new Map(memory.parts).get(name) ?? 0)
-  const uses = all.flatMap(({ memoryUses = [] }) => memoryUses)
+  const uses = all.flatMap(({ memoryUses }) => memoryUses)
   // The lists end with the current second, but a younger process has a shorter one.
   const longest = (key: 'loopDelayMsBySecond' | 'loopDelayCpuMsBySecond'): number[] =>
     own[key].map((_, index) => Math.max(...all.map((one) => one[key].at(index - own[key].length) ?? 0)))
@@ -113,7 +113,7 @@ export function mergeSnapshots(own: NodeSnapshot, siblings: readonly NodeSnapsho
 export function mergeLogins(all: readonly NodeTotals[]): Pick<NodeTotals, 'logins'> {
   const none = { succeeded: 0, failed: 0 }
   const sums: Record<string, typeof none> = {}
-  for (const [protocol, counts] of all.flatMap(({ logins }) => (logins === undefined ? [] : Object.entries(logins))))
+  for (const [protocol, counts] of all.flatMap(({ logins }) => Object.entries(logins)))
     sums[protocol] = addNumbers(counts, sums[protocol] ?? none)
   return { logins: { amqp091: none, http: none, ...sums } }
 }

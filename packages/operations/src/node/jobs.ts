@@ -38,8 +38,8 @@ export type JobFacts = {
   readonly failed: number
   /** Messages that the job left untouched. */
   readonly skipped: number
-  /** The `skipped` messages by reason. Absent in the job of an older node. */
-  readonly skipped_reasons?: { readonly [reason in SkipReason]?: number }
+  /** The `skipped` messages by reason. */
+  readonly skipped_reasons: { readonly [reason in SkipReason]?: number }
   /** An estimate: the selected messages that were in the queue at the start. */
   readonly total: number
   /** Messages per second since the start. */

@@ -68,7 +68,4 @@ test('a removal is refused while the disabled feature flag prevents a restore (R
 
   cluster.metadata.featureFlags.delete('warren_0.5.0')
   expect(await refusalOf(cluster, 'b')).toContain('enable the feature flag warren_0.5.0')
-
-  cluster.apply({ kind: 'addMember', id: 'old', name: 'rabbit@old', role: 'disc', host: 'h', clusterPort: 1 })
-  expect(await refusalOf(cluster, 'b')).toContain('promote_standby')
 })

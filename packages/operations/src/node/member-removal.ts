@@ -9,7 +9,6 @@ import {
   losesEveryCopy,
   type MemberRecord,
   type Metadata,
-  missingFlagFor,
   namedNodes,
   previewRemoval,
   promotedReplicasOf,
@@ -17,10 +16,10 @@ import {
   type RemovalPreview,
   removalLoss,
   standbySourcesOf,
-  supportsCapability,
 } from '@warren/model'
 import { nextSlice } from './activity.ts'
 import { type DeletedQueue, isTiedToClients } from './deleted-queues.ts'
+import { RESTORE_ADVICE, unrestorableCopies } from './formats/unrestorable-copies.ts'
 
 const FORCE_ADVICE = 'To accept the loss, use --force.'
 
@@ -33,7 +32,7 @@ export async function removalLosses(metadata: Metadata, node: NodeId): Promise<R
   // The last disc node cannot be removed, but its data can be wiped.
   const wiped = namedNodes(metadata, node)
   const deleted = [...metadata.queues()].filter((queue) => {
-    // No removal is committed, so a standby replica keeps its copy with any feature flags.
+    // No removal is committed, so a standby replica keeps its copy.
     return queue.durable && queue.standby === undefined && losesEveryCopy(removalLoss(metadata, queue, wiped))
   })
   return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
@@ -49,13 +48,9 @@ export function lastCopyRefusal(
     return `The node may have the last copy of ${queuesText(down)}. Start the node, and wait until no queue is down. ${FORCE_ADVICE}`
   }
 
-  const copied = [...deleted, ...incomplete].filter(({ standby }) => standby !== undefined)
-  const name = missingFlagFor(metadata.featureFlags, 'restoresFromStandby')
-  if (copied.length === 0 || name === undefined) return undefined
-  const advice = [...metadata.allMembers()].every((member) => supportsCapability(member, 'restoresFromStandby'))
-    ? `To restore from that copy instead, first enable the feature flag ${name}.`
-    : `A restore needs the feature flag ${name}, which not all members support. To keep the messages, start the node again, or stop the primary site and run promote_standby.`
-  return `The standby site would delete the last copy of ${queuesText(copied)}. ${advice} ${FORCE_ADVICE}`
+  const copied = unrestorableCopies(metadata, [...deleted, ...incomplete])
+  if (copied.length === 0) return undefined
+  return `The standby site would delete the last copy of ${queuesText(copied)}. ${RESTORE_ADVICE} ${FORCE_ADVICE}`
 }
 
 export function deletionCause({ standby }: QueueRecord, node: string): string {

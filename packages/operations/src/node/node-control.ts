@@ -74,7 +74,7 @@ export type StartRefusal =
   | { readonly kind: 'inconsistentCluster'; readonly remote: NodeName }
   /** A ram node found none of its disc nodes. */
   | { readonly kind: 'noDiscNodeReachable'; readonly tried: readonly NodeName[] }
-  /** The cluster has a member of this blank node's name, and cannot replace it. An older leader gives no `advice`. */
+  /** The cluster has a member of this blank node's name, and cannot replace it. */
   | {
       readonly kind: 'nameTaken'
       readonly thinks: NodeName

@@ -25,8 +25,8 @@ export type NodeView = {
   readonly leader: string | null
   /** The names of the reachable nodes. */
   readonly reaches: readonly string[]
-  /** When each node became unreachable, in milliseconds since 1970. Absent from older nodes. */
-  readonly misses_since?: Readonly<Record<string, number>>
+  /** When each node became unreachable, in milliseconds since 1970. */
+  readonly misses_since: Readonly<Record<string, number>>
   /** `alone`: the node serves clients without the other nodes. */
   readonly partition: 'paused' | 'alone' | null
   /** Advice for the operator while there is no metadata quorum. */
@@ -62,7 +62,7 @@ export type ReplicationFacts = {
 
 /**
  * `replication` is set for a quorum or mirrored queue, and `syncing` counts the messages sent to mirrors that are synchronising. The
- * content statistics are computed only on request, and not by older nodes.
+ * content statistics are computed only on request.
  */
 export type LeaderStatistics = QueueStatistics &
   Partial<QueueContents> &
@@ -72,10 +72,9 @@ export type LeaderStatistics = QueueStatistics &
     /** Set while `cancel_sync_queue` keeps the new replica of a move from synchronising. */
     readonly isMovePaused?: boolean
     readonly replication?: ReplicationFacts
-    /** Absent for a queue that is not in use, and from older nodes. */
+    /** Absent for a queue that is not in use. */
     readonly recent?: RecentRates
-    /** Absent from older nodes. */
-    readonly activity?: ActivityReport
+    readonly activity: ActivityReport
   }
 
 /** The statistics are plain numbers, so nodes exchange them unchanged. */
@@ -139,26 +138,26 @@ export type NodeSnapshot = {
   readonly configFiles: readonly string[]
   /** `<stdout>` for standard output. */
   readonly logFiles: readonly string[]
-  /** `node_tags`. Absent from older nodes. */
-  readonly tags?: Readonly<Record<string, string>>
-  /** The product as the operator has named it. Absent from older nodes. */
-  readonly product?: { readonly name: string; readonly version: string }
+  /** `node_tags`. */
+  readonly tags: Readonly<Record<string, string>>
+  /** The product as the operator has named it. */
+  readonly product: { readonly name: string; readonly version: string }
   readonly alarms: readonly LocalAlarm[]
-  /** When each alarm was raised, in milliseconds since 1970. Absent from older nodes. */
-  readonly alarmsSinceMs?: Readonly<Record<string, number>>
-  /** The vhosts that cause a shortage on the node. Absent from older nodes. */
-  readonly vhostAlarms?: readonly { readonly vhost: string; readonly resource: string; readonly sinceMs: number }[]
+  /** When each alarm was raised, in milliseconds since 1970. */
+  readonly alarmsSinceMs: Readonly<Record<string, number>>
+  /** The vhosts that cause a shortage on the node. */
+  readonly vhostAlarms: readonly { readonly vhost: string; readonly resource: string; readonly sinceMs: number }[]
   readonly listeners: readonly ListenerSnapshot[]
   /** Resident memory, and its known parts. */
   readonly memory: { readonly totalBytes: number; readonly parts: readonly (readonly [string, number])[] }
-  /** The memory that clients make the node hold, and the heap. Absent from older nodes. */
-  readonly memoryUses?: readonly { readonly use: string; readonly bytes: number; readonly limitBytes: number }[]
+  /** The memory that clients make the node hold, and the heap. */
+  readonly memoryUses: readonly { readonly use: string; readonly bytes: number; readonly limitBytes: number }[]
   /** 0 means no limit. */
   readonly memoryLimitBytes: number
   readonly diskFreeBytes: number
   /** 0 means no limit. */
   readonly diskFreeLimitBytes: number
-  /** Absent from older nodes, and from a node with in-memory storage. */
+  /** Absent from a node with in-memory storage. */
   readonly disk?: DiskSnapshot
   readonly fileDescriptors: {
     readonly total: number
@@ -166,27 +165,27 @@ export type NodeSnapshot = {
     readonly sockets: number
     readonly socketsLimit: number
   }
-  /** How far the node's clock is ahead of the other nodes'. An older version reports neither this nor the settings. */
-  readonly clockAheadMs?: number
-  readonly differingSettings?: readonly SettingDifference[]
+  /** How far the node's clock is ahead of the other nodes'. */
+  readonly clockAheadMs: number
+  readonly differingSettings: readonly SettingDifference[]
   readonly netTicktimeSeconds: number
-  /** The SASL mechanisms offered to clients. Absent from older nodes. */
-  readonly authMechanisms?: readonly string[]
-  /** The enabled protocol plugins. Absent from older nodes. */
-  readonly protocolPlugins?: readonly string[]
-  /** The number of CPUs. Absent from older nodes. */
-  readonly processors?: number
+  /** The SASL mechanisms offered to clients. */
+  readonly authMechanisms: readonly string[]
+  /** The enabled protocol plugins. */
+  readonly protocolPlugins: readonly string[]
+  /** The number of CPUs. */
+  readonly processors: number
   readonly connectionCount: number
-  /** `cluster_formation.target_cluster_size_hint`; absent from older nodes. */
-  readonly targetClusterSize?: number
+  /** `cluster_formation.target_cluster_size_hint`. */
+  readonly targetClusterSize: number
   /** The longest event loop delay in each of the last 60 seconds, newest last. */
   readonly loopDelayMsBySecond: readonly number[]
   /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
   readonly loopDelayCpuMsBySecond: readonly number[]
-  /** The last stall of a second or more of CPU time, if it was within five minutes. Absent from older nodes. */
+  /** The last stall of a second or more of CPU time, if it was within five minutes. */
   readonly lastStall?: StallReport
-  /** The second processes of members that this node has refused within an hour. Absent from older nodes. */
-  readonly duplicates?: readonly Duplicate[]
+  /** The second processes of members that this node has refused within an hour. */
+  readonly duplicates: readonly Duplicate[]
   /** The messages that this node saved for republishing, as the losing side of a partition. */
   readonly keptAside: readonly SalvageReport[]
 }
@@ -217,20 +216,16 @@ export type NodeTotals = DeliveryTotals & {
   /** The message counts cover the queues that the node leads. */
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
-  /** Absent from older nodes. */
-  readonly messagesDelayed?: number
-  readonly messagesDeadLettered?: number
+  readonly messagesDelayed: number
+  readonly messagesDeadLettered: number
   readonly messageBytesReady: number
   readonly messageBytesUnacknowledged: number
   readonly queueConsumers: number
-  /**
-   * Messages that are only on disk, those of mirrors included. A message in several queues counts once. Absent from
-   * older nodes.
-   */
-  readonly messagesPagedOut?: number
+  /** Messages that are only on disk, those of mirrors included. A message in several queues counts once. */
+  readonly messagesPagedOut: number
 
-  /** By protocol, since the last reset. Absent from older nodes. */
-  readonly logins?: { readonly amqp091: LoginCounts; readonly http: LoginCounts }
+  /** By protocol, since the last reset. */
+  readonly logins: { readonly amqp091: LoginCounts; readonly http: LoginCounts }
 
   readonly connectionsOpened: number
   readonly connectionsClosed: number
@@ -244,19 +239,18 @@ export type NodeTotals = DeliveryTotals & {
   /** The part of `published` that requested a confirm. */
   readonly publishedConfirm: number
   readonly confirmed: number
-  /** Absent from older nodes, which count nacked publishes as confirmed. */
-  readonly nacked?: number
+  readonly nacked: number
   readonly dropped: number
   readonly returned: number
-  /** The deliveries from quorum queues. Absent from older nodes. */
-  readonly ofQuorum?: DeliveryTotals
+  /** The deliveries from quorum queues. */
+  readonly ofQuorum: DeliveryTotals
   /** Into queues while this node was their leader. */
   readonly enqueued: number
   readonly diskWrites: number
-  /** Reads of paged-out messages from the message log. Absent from older nodes. */
-  readonly diskReads?: number
-  /** Traffic of closed connections. Absent from older nodes. */
-  readonly vhostBytes?: readonly (readonly [vhost: string, received: number, sent: number])[]
+  /** Reads of paged-out messages from the message log. */
+  readonly diskReads: number
+  /** Traffic of closed connections. */
+  readonly vhostBytes: readonly (readonly [vhost: string, received: number, sent: number])[]
 }
 
 /** The figures that a node's metrics show in addition to its `NodeTotals`. */

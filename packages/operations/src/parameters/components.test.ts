@@ -1,5 +1,4 @@
 import { fail } from '@warren/kernel'
-import { AMQP10_SHOVELS } from '@warren/model'
 import { expect, test } from 'vitest'
 import { definedNode } from '../../test-support/defined-node.ts'
 import { actingUser, failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
@@ -11,8 +10,8 @@ const REMOTE = 'amqp://broker.invalid'
 const SHOVEL = { 'src-uri': 'amqp://', 'src-queue': 'p', 'dest-uri': 'amqp://', 'dest-queue': 'q' }
 const AS_BOB = { 'dest-publish-properties': { user_id: 'bob' } }
 
-function set(component: string, value: unknown, { tag = 'policymaker', disabledFlag = '' } = {}) {
-  const cluster = new OperatorCluster('a', { disabledFlag })
+function set(component: string, value: unknown, { tag = 'policymaker' } = {}) {
+  const cluster = new OperatorCluster('a')
   cluster.addVhost('v')
   cluster.addUser('amy')
   return cluster.run(setParameter, { component, vhost: '/', name: 'p', value }, actingUser('amy', tag))
@@ -22,14 +21,8 @@ test.each([
   ['shovel', SHOVEL],
   ['federation-upstream', { uri: REMOTE }],
   ['federation-upstream-set', [{ upstream: 'u' }]],
-])('a %s needs no support for AMQP 1.0 shovels', async (component, value) => {
-  expect(await set(component, value, { disabledFlag: AMQP10_SHOVELS.name })).toMatchObject({ ok: true })
-})
-
-test.each(['src-protocol', 'dest-protocol'])('AMQP 1.0 as the %s needs its feature flag', async (key) => {
-  expect(await set('shovel', { ...SHOVEL, [key]: 'amqp10' }, { disabledFlag: AMQP10_SHOVELS.name })).toMatchObject(
-    failure('rejected', AMQP10_SHOVELS.name),
-  )
+])('a %s is accepted', async (component, value) => {
+  expect(await set(component, value)).toMatchObject({ ok: true })
 })
 
 test('a property of every object is no component', async () => {

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { mayEnter, type Principal } from '@warren/auth'
 import { fail, ok, parseTrustedJson, type Result, stringifyJson, type VhostName } from '@warren/kernel'
-import { type Capability, type Command, flagFor, hasCapability, type Json, type Metadata } from '@warren/model'
+import type { Command, Json, Metadata } from '@warren/model'
 import {
   isAmqp10,
   parseBrokerAddress,
@@ -33,13 +33,8 @@ interface ComponentParameter {
 
 type Setting = Extract<Command, { kind: 'setParameter' }>
 
-/** The capability that each component needs. Limits are parameters too, but have their own actions. */
-const NEEDS: Readonly<Record<string, Capability>> = {
-  [SHOVEL]: 'runsShovels',
-  [UPSTREAM]: 'runsFederation',
-  [UPSTREAM_SET]: 'runsFederation',
-}
-export const COMPONENTS: readonly string[] = Object.keys(NEEDS)
+/** Limits are parameters too, but have their own actions. */
+export const COMPONENTS: readonly string[] = [SHOVEL, UPSTREAM, UPSTREAM_SET]
 
 /** The change to propose, or the validation error. `author` is the HTTP user, who must have access to each vhost named. */
 export function componentCommand(
@@ -47,11 +42,7 @@ export function componentCommand(
   { component, vhost, name, value }: ComponentParameter,
   author?: Principal,
 ): Result<Setting, string> {
-  const usesAmqp10 = component === SHOVEL && (isAmqp10(value, 'src') || isAmqp10(value, 'dest'))
-  const needed = usesAmqp10 ? 'runsAmqp10Shovels' : Object.hasOwn(NEEDS, component) ? NEEDS[component] : undefined
-  if (needed === undefined) return invalid([`component ${component} not found`])
-  if (!hasCapability(metadata.featureFlags, needed))
-    return fail(`The feature flag '${flagFor(needed)}' has to be enabled first: older members would not run it`)
+  if (!COMPONENTS.includes(component)) return invalid([`component ${component} not found`])
   const vhostProblem = (text: string): string | undefined => {
     const wanted = text as VhostName // Only looked up.
     if (author === undefined || (metadata.vhost(wanted) !== undefined && mayEnter(metadata, author, wanted)))
@@ -95,7 +86,7 @@ function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
   })
 }
 
-/** Not checked on import or restore, because released versions stored and ran shovels with any number. */
+/** Not checked on import or restore, because a stored shovel can have any number. */
 function bytePropertyFaults(shovel: Json): readonly string[] {
   if (!isJsonObject(shovel)) return []
   const { priority = 0, deliveryMode = 0 } = readShovel(shovel).destination.properties

@@ -1,14 +1,14 @@
 /** Policies and operator policies. Setting one returns the warnings about it. */
 
 import { ok } from '@warren/kernel'
-import { type Command, flagFor, OPERATOR_POLICY_KEYS } from '@warren/model'
-import { keepingMeaning, meaningNotes, storedPolicy } from '../imported-policies/imported-policy.ts'
+import { type Command, OPERATOR_POLICY_KEYS } from '@warren/model'
+import { keepingMeaning } from '../formats/translated-policy.ts'
+import { meaningNotes, storedPolicy } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
 import { parseLenientJson } from '../registry/entry-points.ts'
 
-const TRANSLATION_STAYS = `the policy keeps the definition that its import gave it, until the feature flag ${flagFor('storesPolicyOrigins')} is enabled`
 const POLICY_KEY = POLICY_RULE.pick({ vhost: true, name: true })
 const POLICY_OPTIONS = [
   {
@@ -117,7 +117,6 @@ async function set(
   const command = keepingMeaning(app.metadata, given)
   const outcome = await app.propose(command)
   if (!outcome.ok) return outcome
-  if (command.definition !== given.definition) return ok([TRANSLATION_STAYS])
 
   const stored = storedPolicy(app.metadata, command)
   // A tool that writes an unchanged policy at every run gets no note about its origin.

@@ -15,7 +15,7 @@ import {
   type SetPolicy,
 } from '@warren/model'
 import { z } from 'zod'
-import { keepingMeaning } from '../imported-policies/imported-policy.ts'
+import { keepingMeaning } from '../formats/translated-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import { queueEffects, queueLosses } from '../queues/change-preview.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'

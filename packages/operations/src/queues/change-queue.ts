@@ -5,7 +5,6 @@ import { type FieldTable, fieldToPlain, longstr, type PlainTable, plainToTable, 
 import { type NodeId, ok, parseJson, type QueueName } from '@warren/kernel'
 import {
   type ChangeQueue,
-  declarer,
   GROUPS_BY_ROUTING_KEY,
   type Json,
   NAME_BYTES_MAX,
@@ -48,7 +47,7 @@ export const declareQueue = defineAction({
       arguments: withDefaultType(queue.arguments, type, queue),
       serverNamed: false,
       mirrors: [],
-      ...(user && declarer(app.metadata.featureFlags, user.principal.name)),
+      ...(user && { user: user.principal.name }),
     })
   },
 })

@@ -22,7 +22,7 @@ export const prepareHandOver = defineQueueAction({
 
 /**
  * Call before proposing `to` as the leader. A replica that is not in sync takes over later, which the leader prepares
- * itself. A failure is ignored: an older node does not know the action, and a failing leader must be replaceable.
+ * itself. A failure is ignored, because a failing leader must be replaceable.
  */
 export async function beforeLeaderChange(context: ActionContext, queue: QueueRecord, to: NodeId): Promise<void> {
   if (isStream(queue) || queue.leader === to || !queue.syncSet.includes(to)) return

@@ -83,9 +83,9 @@ export function messagesIn(
   return messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered
 }
 
-/** The queue has had no publish and no delivery for at least this long. Undefined if an older node leads it. */
-export function idleSeconds({ activity }: StatisticsJson): number | undefined {
-  return activity && Math.floor(activity.idleMs / 1000)
+/** The queue has had no publish and no delivery for at least this long. */
+export function idleSeconds({ activity }: StatisticsJson): number {
+  return Math.floor(activity.idleMs / 1000)
 }
 
 function bytesIn({ stream, messageBytesReady, messageBytesUnacknowledged }: StatisticsJson): number {

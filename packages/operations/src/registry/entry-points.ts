@@ -75,7 +75,7 @@ export interface CommandOption<InputField = string> {
   readonly isNumber?: true
   /** A whole number, which may be negative. */
   readonly isInteger?: true
-  /** For a flag that an older node would ignore: the request then has this name, which that node refuses. */
+  /** The name of the request while this flag is set. */
   readonly sentAs?: string
 }
 
@@ -102,10 +102,7 @@ export type CommandOutput<ResultField = string, Input = unknown, Output = unknow
       readonly isHeaderless?: true
       /** The table has a header row even without rows, unless the output is quiet. */
       readonly hasHeaderIfEmpty?: true
-      /**
-       * The released name of each renamed column, or field within a cell. Older nodes send only that name, and
-       * programs still get it.
-       */
+      /** The released name of each renamed column, or field within a cell. Programs still get it. */
       readonly formerNames?: Readonly<Record<string, string>>
       /** For a result that is not a list of rows itself. */
       rows?(result: Output, input: Input): CommandRows

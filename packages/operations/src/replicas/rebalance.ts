@@ -1,15 +1,7 @@
 /** Rebalances the replicas and the leaders of queues. */
 
 import { fail, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import {
-  compilePattern,
-  hasCapability,
-  hasLabels,
-  isQueueType,
-  type Metadata,
-  type QueueRecord,
-  spreadGain,
-} from '@warren/model'
+import { compilePattern, hasLabels, isQueueType, type Metadata, type QueueRecord, spreadGain } from '@warren/model'
 import { z } from 'zod'
 import { beforeLeaderChange } from '../queues/hand-over.ts'
 import { forEachQueue, moveEnded } from '../queues/replica-progress.ts'
@@ -189,7 +181,7 @@ const MOVES_PER_QUEUE_MAX = 32
 /** Moves replicas until every queue is spread over zones and machines as well as the running nodes allow. */
 async function spreadReplicas(context: ActionContext, queues: readonly QueueRecord[]): Promise<Outcome<void>> {
   const { metadata } = context.app
-  if (!hasLabels(metadata.members()) || !hasCapability(metadata.featureFlags, 'spreadsReplicas')) return ok(undefined)
+  if (!hasLabels(metadata.members())) return ok(undefined)
   return forEachQueue(queues, ({ uid }) => spreadOne(context, uid))
 }
 

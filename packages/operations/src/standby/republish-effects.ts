@@ -11,9 +11,7 @@ export function verdictOn(entries: readonly SavedEntry[]): string {
 
 export function effectsOf({ kind, queue, preview }: SavedEntry): readonly string[] {
   if (preview === undefined) {
-    return [
-      'not checked: the node did not respond, cannot read them, or runs an older version, which can displace newer messages',
-    ]
+    return ['not checked: the node did not respond, or cannot read them']
   }
   const { waiting, reason, superseded, expired, removesOlder, mayRestoreKeys, declares } = preview
   return [

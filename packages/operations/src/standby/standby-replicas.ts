@@ -1,7 +1,7 @@
 /** The actions that choose which queues the standby site copies, and which of its nodes holds each copy. */
 
 import { ok } from '@warren/kernel'
-import { hasCapability, preview, type QueueRecord } from '@warren/model'
+import { preview, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { nextSlice } from '../node/activity.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
@@ -113,12 +113,10 @@ export const rebalanceStandby = defineAction({
     }
 
     const subject = `${counted(moved, 'standby replica')} ${isDryRun ? 'would' : 'will'}`
-    const consequences = hasCapability(app.metadata.featureFlags, 'movesStandbysSafely')
-      ? [
-          `${subject} move to another node.`,
-          'The old replicas stay until the new ones are complete. The reported lag grows meanwhile.',
-        ]
-      : [`${subject} be deleted, and copied again from the primary site to another node.`, UNKNOWN_LAG_LINE]
+    const consequences = [
+      `${subject} move to another node.`,
+      'The old replicas stay until the new ones are complete. The reported lag grows meanwhile.',
+    ]
     const lines = [
       ...(moved === 0 ? ['The standby replicas are already balanced.'] : consequences),
       ...(isDryRun ? [DRY_RUN_LINE] : []),

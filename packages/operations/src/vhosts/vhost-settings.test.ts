@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { EVENT_EXCHANGE, RABBITMQ_4_DEFINITIONS } from '@warren/model'
+import { EVENT_EXCHANGE } from '@warren/model'
 import { expect, test } from 'vitest'
 import {
   actingUser,
@@ -91,13 +91,6 @@ test('the event exchange reports why its vhost cannot be created', async () => {
   cluster.failures.set('addVhost', NO_QUORUM)
 
   expect(await cluster.run(enableEventExchange, { vhost: 'v' })).toEqual(fail(NO_QUORUM))
-})
-
-test('without its feature flag, the event exchange creates no vhost', async () => {
-  const cluster = new OperatorCluster('a', { disabledFlag: RABBITMQ_4_DEFINITIONS.name })
-
-  expect(await cluster.run(enableEventExchange, { vhost: 'v' })).toMatchObject(failure('featureFlagDisabled'))
-  expect(cluster.metadata.vhost('v')).toBeUndefined()
 })
 
 test.each([

@@ -6,12 +6,10 @@ import {
   type CommandOk,
   DEFAULT_QUEUE_TYPE,
   EVENT_EXCHANGE_PARAMETER,
-  hasCapability,
   isQueueType,
   LOG_EXCHANGE,
   LOG_EXCHANGE_PARAMETER,
   type Metadata,
-  missingFlagFor,
   type QueueType,
   TRACING,
   VHOST_DESCRIPTION,
@@ -327,10 +325,9 @@ export function eventExchangeCommand(vhost: VhostName): Command {
   return { kind: 'setParameter', ...EVENT_PARAMETER, vhost, value: 'true' }
 }
 
-/** The command that creates `amq.rabbitmq.log`, if the exchange is missing and can be created. */
+/** The command that creates `amq.rabbitmq.log`, if the exchange is missing. */
 export function logExchangeCommands(metadata: Metadata, vhost: VhostName): readonly Command[] {
-  if (metadata.exchange(vhost, LOG_EXCHANGE) !== undefined || !hasCapability(metadata.featureFlags, 'hasLogExchange'))
-    return []
+  if (metadata.exchange(vhost, LOG_EXCHANGE) !== undefined) return []
   return [
     { kind: 'setParameter', component: LOG_EXCHANGE_PARAMETER, name: LOG_EXCHANGE_PARAMETER, vhost, value: 'true' },
   ]
@@ -350,8 +347,6 @@ export async function enableEvents(
   app: Pick<AppControl, 'metadata' | 'propose'>,
   vhost: VhostName,
 ): Promise<Outcome<CommandOk>> {
-  const flag = missingFlagFor(app.metadata.featureFlags, 'hasEventExchange')
-  if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
   if (app.metadata.vhost(vhost) === undefined) {
     const added = await app.propose({ kind: 'addVhost', name: vhost, description: '', tags: [] })
     if (!added.ok && added.error.kind !== 'vhostExists') return added

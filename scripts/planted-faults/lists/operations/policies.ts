@@ -10,7 +10,7 @@ export const POLICY_FAULTS: readonly PlantedFault[] = [
     'a-replay-differs-from-an-older-node': ["hasCapability(featureFlags, 'extendsImportedPolicies')", 'true'],
     'an-excluded-queue-gains-limits': ['isForClassicQueues(known) && ', '', 'ORIGIN-1'],
   }),
-  ...faultsIn('policies', 'packages/operations/src/imported-policies/imported-policy.ts', CTL_TEST, {
-    'an-upgrading-cluster-removes-the-mirrors': ['if (extended !== undefined)', 'if (false)', 'ORIGIN-1'],
+  ...faultsIn('policies', 'packages/operations/src/formats/translated-policy.ts', CTL_TEST, {
+    'a-translated-policy-loses-its-meaning': ['known.origin !== undefined', 'true'],
   }),
 ]

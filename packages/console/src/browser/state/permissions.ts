@@ -7,15 +7,14 @@ import { vhosts } from './cluster.ts'
 import { useLive } from './live.ts'
 
 const NONE: Permissions = { configure: false, write: false, read: false, publish: false }
-const ALL: Permissions = { configure: true, write: true, read: true, publish: true }
 
-/** Grants nothing while loading. Grants everything if an older node lacks the route, leaving the check to the node. */
+/** Grants nothing while loading. */
 export function usePermissions(what: 'queues' | 'exchanges', vhost: string, name: string | undefined): Permissions {
-  const { value, error } = useLive<Permissions>(
+  const { value } = useLive<Permissions>(
     name === undefined ? undefined : apiPath(what, vhost, name, 'permissions'),
     false,
   )
-  return value ?? (error?.status === 404 ? ALL : NONE)
+  return value ?? NONE
 }
 
 export type Access = 'configure' | 'write' | 'read'

@@ -28,7 +28,7 @@ interface Removal extends RemovalPreview {
 
 export async function forget(context: CommandContext): Promise<ControlReply> {
   const { node, request, log, emitRow } = context
-  // ctl repeats --dry-run as an argument, which an older node refuses. It would ignore the option, and remove the member.
+  // ctl repeats --dry-run as an argument, which a node of 0.7.0 requires.
   const isDryRun = flagOption(request, 'dry-run')
   const [text = ''] = exactArguments(request, isDryRun ? 2 : 1)
   const name = withoutPort(text)

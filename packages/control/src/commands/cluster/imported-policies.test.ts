@@ -1,8 +1,7 @@
 // A tool imports a policy of RabbitMQ, reads it back, and writes it again.
-import { fail, stringifyJson } from '@warren/kernel'
-import { disabledFlagOf, FEATURE_FLAG_NAMES, WARREN_0_6, WARREN_0_7 } from '@warren/model'
+import { stringifyJson } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { foundCluster, startMember } from '../../../test-support/fake-cluster.ts'
+import { foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
 const QUEUES = [
@@ -11,13 +10,12 @@ const QUEUES = [
 ]
 const LIMIT = { 'delivery-limit': 3 }
 const OLD_NODES = { 'ha-mode': 'nodes', 'ha-params': ['rabbit@old1', 'rabbit@old2'] }
-const OLD_FLAGS = FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_6.name)
 const RULE = { pattern: '^q', 'apply-to': 'queues', priority: 0 }
 const policy = (definition) => ({ vhost: '/', name: 'p', ...RULE, definition })
 
-function cluster(featureFlags = FEATURE_FLAG_NAMES) {
+function cluster() {
   const node = new FakeNode()
-  foundCluster(node, { featureFlags })
+  foundCluster(node)
   const metadata = () => node.running.metadata
   const warningsOf = async (...request) => {
     const { reply, rows } = await run(node, ...request)
@@ -38,11 +36,16 @@ function cluster(featureFlags = FEATURE_FLAG_NAMES) {
 }
 
 const CASES = [
-  ['delivery-limit', LIMIT, { deliveryLimit: undefined }],
-  ['ha-mode: nodes', OLD_NODES, { mirroring: expect.objectContaining({ mode: 'exactly', count: 2 }) }],
+  ['delivery-limit', LIMIT, { deliveryLimit: undefined }, { ...LIMIT, 'dead-letter-strategy': 'at-most-once' }],
+  [
+    'ha-mode: nodes',
+    OLD_NODES,
+    { mirroring: expect.objectContaining({ mode: 'exactly', count: 2 }) },
+    { 'ha-mode': 'exactly', 'ha-params': 2 },
+  ],
 ]
 
-describe.each(CASES)('a policy with %s', (_, definition, meaning) => {
+describe.each(CASES)('a policy with %s', (_, definition, meaning, translation) => {
   const file = { rabbit_version: '3.13.7', policies: [policy(definition)] }
 
   test('is stored as it was given, and writing or importing it again changes nothing', async () => {
@@ -59,11 +62,8 @@ describe.each(CASES)('a policy with %s', (_, definition, meaning) => {
     expect(settings()).toMatchObject(meaning)
   })
 
-  test.each([
-    ['with', FEATURE_FLAG_NAMES],
-    ['without', OLD_FLAGS],
-  ])('keeps its meaning when its export is imported into a cluster %s the feature flag', async (_, flags) => {
-    const [source, target] = [cluster(), cluster(flags)]
+  test('keeps its meaning when its export is imported', async () => {
+    const [source, target] = [cluster(), cluster()]
     await source.load(file)
 
     await target.load(await source.exported())
@@ -71,16 +71,11 @@ describe.each(CASES)('a policy with %s', (_, definition, meaning) => {
     expect(target.settings()).toMatchObject(meaning)
   })
 
-  test('that was translated before the feature flag keeps its meaning when a tool writes the original', async () => {
-    const { node, load, write, stored, settings, metadata } = cluster(OLD_FLAGS)
-    await load(file)
+  test('that an old release has translated keeps its meaning when a tool writes the original', async () => {
+    const { load, write, stored, settings, metadata } = cluster()
+    await load({ policies: [policy(translation)] })
     expect(metadata().policy('/', 'p').origin).toBeUndefined()
 
-    expect(await write(definition)).toEqual([expect.stringContaining(WARREN_0_6.name)])
-    expect(settings()).toMatchObject(meaning)
-
-    for (const which of ['a', 'b']) startMember(node, which, { incarnation: 2 })
-    node.running.do({ kind: 'enableFeatureFlag', name: WARREN_0_6.name })
     await write(definition)
     expect(stored()).toEqual(definition)
     expect(settings()).toMatchObject(meaning)
@@ -126,24 +121,6 @@ describe('delivery-limit, added to an imported policy (ORIGIN-1)', () => {
 
     expect(warnings).toEqual([expect.stringContaining('no longer applies to classic queues')])
     expect(settings().messagesMax).toBeUndefined()
-  })
-
-  test('is refused until the feature flag is enabled, unlike other keys', async () => {
-    const { node, load, write, settings } = cluster(FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_7.name))
-    // A real node checks the flags of a command before it proposes it.
-    const app = node.running
-    app.propose = async (command) => {
-      const flag = disabledFlagOf(command, app.metadata.featureFlags)
-      return flag === undefined ? app.do(command) : fail({ kind: 'featureFlagDisabled', flag })
-    }
-    await load(file)
-    await write({ ...LENGTH, 'message-ttl': 5 })
-
-    const options = { 'apply-to': 'queues' }
-    const { reply } = await run(node, 'set_policy', ['p', '^q', JSON.stringify(BOTH)], { options })
-
-    expect(JSON.stringify(reply)).toContain(WARREN_0_7.name)
-    expect(settings()).toMatchObject({ messagesMax: 7, messageTtlMs: 5 })
   })
 })
 

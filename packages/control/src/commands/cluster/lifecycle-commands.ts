@@ -129,7 +129,7 @@ async function startApp({ node, log, emitRow }: CommandContext): Promise<Control
     const { awaited } = node
     if (awaited === undefined) return
     clearInterval(waiting)
-    emitRow({ warning: `${awaited}. ${WAIT_ADVICE}` }) // An older ctl ignores this row.
+    emitRow({ warning: `${awaited}. ${WAIT_ADVICE}` })
   }, WAIT_WARNING_MS)
   try {
     const outcome = await node.startApp()

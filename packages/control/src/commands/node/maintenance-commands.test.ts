@@ -203,7 +203,7 @@ describe.each(['await_online_quorum_plus_one', 'await_online_synchronized_mirror
 
   test.each([
     ['stays', async () => false],
-    ['has an older version', () => Promise.reject(new Error('unknown query'))],
+    ['does not respond', () => Promise.reject(new Error('timeout'))],
   ])('waits while another node %s', async (_, peer) => {
     node.running.peer = peer
     expect(await wait(0.01)).toMatchObject({ exitCode: 69 })

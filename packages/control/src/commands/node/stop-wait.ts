@@ -52,7 +52,7 @@ export async function awaitSafeStop(
   }
 }
 
-/** A reachable member that does not respond may be starting or have an older version, so it counts as staying. */
+/** A reachable member that does not respond may be starting, so it counts as staying. */
 async function allOthersStop(context: AppContext): Promise<boolean> {
   const { app, node } = context
   const { reaches } = app.view()

@@ -51,7 +51,7 @@ export const MESSAGE_COMMANDS: ControlCommandTable = {
     reply: jobReply,
   }),
   restore_dropped: RESTORE,
-  // ctl uses these names for options that an older node would misread.
+  // ctl 0.7.0 sends these names with some options.
   move_messages_strict: MOVE,
   restore_dropped_strict: RESTORE,
   cancel_scheduled_messages: actionCommand(cancelScheduled, {

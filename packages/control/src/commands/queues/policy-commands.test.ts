@@ -1,17 +1,15 @@
 import type { Incarnation, QueueName, VhostName } from '@warren/kernel'
-import { MIRRORED_QUEUES } from '@warren/model'
 import type { ControlReply, ControlRequest, Json } from '@warren/rpc'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { IDS } from '../../../test-support/fake-app.ts'
-import { declareQueue, foundCluster, startMember } from '../../../test-support/fake-cluster.ts'
+import { declareQueue, foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
 
 let node: FakeNode
-const featureFlags = ['policies', MIRRORED_QUEUES.name]
 
 beforeEach(() => {
   node = new FakeNode('a')
-  foundCluster(node, { featureFlags })
+  foundCluster(node)
 })
 
 async function reply(
@@ -78,23 +76,6 @@ describe('set_policy', () => {
       reason: 'invalidOptions',
     })
     expect(await reply('set_policy', ['p', '^q'])).toMatchObject({ exitCode: 64 })
-  })
-
-  test('with ha-mode is refused until every node can hold mirrors and the flag is enabled', async () => {
-    node = new FakeNode('a')
-    node.running.do({ kind: 'bootstrap', clusterName: 'c1', guestPasswordHash: 'x', featureFlags: ['policies'] })
-    startMember(node, 'a', { featureFlags })
-    startMember(node, 'b', { featureFlags: ['policies'] })
-    const needsFlag = refusal(
-      69,
-      "Error:\nthis needs feature flag 'mirrored_queues', which is not enabled; enable_feature_flag enables it once every node supports it",
-    )
-    expect(await reply('set_policy', ['p', '^q', '{"ha-mode":"all"}'])).toEqual(needsFlag)
-    expect(await reply('enable_feature_flag', ['mirrored_queues'])).toMatchObject({ exitCode: 64 })
-    startMember(node, 'b', { featureFlags, incarnation: 2 })
-    expect(await reply('set_policy', ['p', '^q', '{"ha-mode":"all"}'])).toEqual(needsFlag)
-    expect(await reply('enable_feature_flag', ['mirrored_queues'])).toEqual(DONE)
-    expect(await reply('set_policy', ['p', '^q', '{"ha-mode":"all"}'])).toEqual(DONE)
   })
 })
 

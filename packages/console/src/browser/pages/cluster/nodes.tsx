@@ -232,7 +232,6 @@ function MemoryParts({ memory = {} }: { readonly memory: Node['memory'] }): JSX.
   )
 }
 
-/** Renders nothing for nodes of older versions. */
 function MemoryUses({ uses = {} }: { readonly uses: Node['memory_by_use'] }): JSX.Element | null {
   const facts = Object.entries(uses).map(([name, { bytes, limit }]) => {
     const text = `${bytesText(bytes)} of ${bytesText(limit)}`
@@ -254,7 +253,7 @@ const SORTS: readonly Sort[] = [
   { title: 'Syncs', field: 'io_sync', hasBytes: false },
 ]
 
-/** Renders nothing for nodes without I/O counters: older versions and in-memory nodes. */
+/** Renders nothing for an in-memory node, which has no I/O counters. */
 function DiskIo({ node }: { readonly node: Counted }): JSX.Element | null {
   if (node['io_sync_count'] === undefined) return null
   const lately = (field: string): JSX.Element => {

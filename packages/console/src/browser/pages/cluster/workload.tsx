@@ -48,7 +48,7 @@ export function Workload({ node }: { readonly node: string }): JSX.Element {
 }
 
 function Tables({ rows }: { readonly rows: readonly WorkloadRow[] }): JSX.Element {
-  if (rows.length === 0) return <p class="quiet">The node reports no recent work. Older versions do not measure it.</p>
+  if (rows.length === 0) return <p class="quiet">The node reports no recent work.</p>
   const vhosts = rows.filter(({ kind }) => kind === 'vhost')
   const sources = rows.filter(({ kind }) => kind !== 'vhost')
   return (

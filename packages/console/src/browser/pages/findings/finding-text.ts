@@ -30,7 +30,6 @@ const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network rou
 /** The broker cannot see how many of its unacknowledged messages a consumer works on, so no time is called a job's. */
 function consumerPace({ ms_per_message: gapMs, ms_until_ack: ackMs, messages_unacknowledged: count }: Table): string {
   const time = (ms: unknown): string => (number(ms) < 1000 ? `${countText(ms)} ms` : durationText(ms))
-  // A leader of an older release reports only the time between acknowledgements.
   if (!isKnown(ackMs)) return `Each consumer acknowledges a message every ${time(gapMs)}.`
   return `A message takes about ${time(ackMs)} from delivery to acknowledgement, with ${countText(count)} unacknowledged at a time.`
 }
@@ -136,10 +135,6 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   rate_limited: ({ limit_per_second: limit, messages_ready: count, empty_in_seconds: seconds }) => ({
     title: `the delivery rate is limited to ${limitText(number(limit))}, ${ready(count)}`,
     advice: `${isKnown(seconds) ? `The backlog will be delivered in ${durationText(seconds * 1000)}.` : 'Messages are published faster than the limit allows.'} Adding consumers does not help. To deliver faster, raise max-delivery-rate.`,
-  }),
-  rate_limit_ignored: ({ nodes }) => ({
-    title: 'an older node does not enforce the limit on the delivery rate',
-    advice: `Upgrade these nodes, which ignore x-max-delivery-rate while they lead the queue: ${names(nodes)}.`,
   }),
   policy_discards_messages: ({ policy, operator_policy: operatorPolicy, key }) => ({
     title: `under policy ${policy ?? operatorPolicy}, this queue discards messages that RabbitMQ would keep`,

@@ -120,7 +120,7 @@ function MigrationSteps({ from, target, left }: StepsProps): JSX.Element {
   const [state, setState] = useState('')
   const verify = (): void => {
     setState('Comparing both brokers. This can take half a minute …')
-    callApi<MigrationProof>('api/migration/proof').then(
+    callApi<MigrationProof>('api/migration/verification').then(
       (found) => {
         setProof(found)
         setState('')

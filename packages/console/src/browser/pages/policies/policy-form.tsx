@@ -169,10 +169,7 @@ async function policyLosses(vhost: string, policy: { readonly definition: object
     method: 'POST',
     body: policy,
   })
-  // An older node does not single out the losses, so all of its effects are confirmed.
-  const lines = items.flatMap(({ object, effects, losses = effects }) =>
-    losses.map((loss) => `${object.name}: ${loss}`),
-  )
+  const lines = items.flatMap(({ object, losses }) => losses.map((loss) => `${object.name}: ${loss}`))
   const hasLimit = ['max-length', 'max-length-bytes', 'expires'].some((key) => key in policy.definition)
   if (!hasLimit || changed <= items.length) return lines
   return [...lines, `${counted(changed - items.length, 'more object')} could not be checked and may lose messages`]

@@ -1,0 +1,14 @@
+/**
+ * A member can be removed while the cluster's old feature flags are still disabled. Without warren_0.5.0, that removal
+ * deletes a queue's standby replica instead of restoring the queue from it.
+ */
+
+import type { Metadata, QueueRecord } from '@warren/model'
+
+const FLAG = 'warren_0.5.0'
+export const RESTORE_ADVICE = `To restore from that copy instead, first enable the feature flag ${FLAG}. If that is refused, start the node again.`
+
+/** Of the queues that a removal deletes or leaves incomplete, those that would also lose their standby replica. */
+export function unrestorableCopies(metadata: Metadata, queues: readonly QueueRecord[]): readonly QueueRecord[] {
+  return metadata.featureFlags.has(FLAG) ? [] : queues.filter(({ standby }) => standby !== undefined)
+}
