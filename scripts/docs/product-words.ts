@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { fail, ok } from '@warren/kernel'
-import { shovelFaults, upstreamFaults } from '@warren/shovel'
+import { type Fault, shovelFaults, upstreamFaults } from '@warren/shovel'
 import { loadConfig } from '../../packages/config/src/load-config.ts'
 import { settingsTable } from '../../packages/config/src/schema.ts'
 import type { Family, Setting } from '../../packages/config/src/values/setting.ts'
@@ -52,8 +52,8 @@ export function isUpstreamKey(name: string): boolean {
   return isRecognised(upstreamFaults('', { [name]: null }, () => undefined, '/'))
 }
 
-function isRecognised(faults: readonly string[]): boolean {
-  return faults.every((fault) => !fault.startsWith('Unrecognised terms'))
+function isRecognised(faults: readonly Fault[]): boolean {
+  return faults.every(({ reason }) => !reason.startsWith('Unrecognised terms'))
 }
 
 /** Checks the lines of a configuration file. Files that a key refers to need not exist. */

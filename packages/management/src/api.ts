@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
+import { domainErrorProblems } from '@warren/model'
 import { type AppControl, type Intent, type NodeControl, nextSlice } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { authenticate, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
@@ -121,7 +122,9 @@ export class Api {
       this.#log.error('HTTP request failed', { method, url: loggedTarget(url), error })
       return { kind: 'json', status: 500, value: { error: 'internal_error', reason: 'see the log of the node' } }
     }
-    const { status, body: value } = error
+    const { status, body, problems } = error
+    const isExplained = asked[CONSOLE_HEADER] !== undefined && problems.length > 0 && isObject(body)
+    const value = isExplained ? { ...body, problems } : body
     // A challenge would make the browser show its own password dialog instead of the console's.
     const { 'www-authenticate': challenge, ...others } = error.headers
     const headers = asked[CONSOLE_HEADER] === undefined ? error.headers : others
@@ -199,7 +202,10 @@ export class Api {
       if (endpoint.needs !== 'administrator') requireVhost(app, caller, vhost)
     } else if (parameters['vhost'] !== undefined) {
       // An empty name would stand for all vhosts.
-      if (endpoint.withoutVhost === undefined || vhost === '') throw vhostMissing(request.method, url.pathname)
+      if (endpoint.withoutVhost === undefined || vhost === '')
+        throw vhostMissing(request.method, url.pathname).explained(
+          ...domainErrorProblems({ kind: 'noSuchVhost', vhost }),
+        )
       if (endpoint.withoutVhost !== 'runs') throw endpoint.withoutVhost()
     }
     requireTag(caller, endpoint.needs)

@@ -26,6 +26,7 @@ export {
 export * from './arguments/transaction-arguments.ts'
 export type { DefinitionGrowth } from './definition-growth.ts'
 export { needsDiskSpace } from './disk-space.ts'
+export * from './domain-error-problems.ts'
 export * from './domain-error-text.ts'
 export * from './dry-run/previews.ts'
 export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
@@ -145,6 +146,7 @@ export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from 
 export * from './schema/metadata-event.ts'
 export * from './schema/names.ts'
 export * from './schema/parameters.ts'
+export * from './schema/problem.ts'
 export * from './schema/queue-types.ts'
 export {
   cannotForm,

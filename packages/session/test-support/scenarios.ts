@@ -132,7 +132,9 @@ function permissions(driver: ScenarioDriver): void {
     await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*', [missing]: '^$' })
     const client = await connect(c, 'ann')
     act(client)
-    expect(await client.events()).toEqual([shown({ kind: 'accessRefused', entity, name, vhost, user: 'ann' })])
+    expect(await client.events()).toEqual([
+      shown({ kind: 'accessRefused', access: missing, entity, name, vhost, user: 'ann' }),
+    ])
   })
 
   test('a subscription ends when its read permission is revoked, and others continue', async () => {

@@ -7,6 +7,7 @@ export type { ByteStream, Dialer, StreamOwner } from './client/byte-stream.ts'
 export { FederationLinks } from './federation/federation-links.ts'
 export type { FederationLinkStatus } from './federation/link-run.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
+export { type Fault, fault, wrongValue } from './parameters/field-rules.ts'
 export {
   type Declaration,
   isAmqp10,

@@ -99,7 +99,7 @@ function staticShovel(name: string, shovel: Options): StaticShovel {
     'reconnect-delay': scalar(shovel.take('reconnect_delay')),
   })
   const [fault] = shovelFaults(name, parameter, () => undefined)
-  if (fault !== undefined) throw new ShovelError(fault.replace(/\/\/\S*@/g, '//'))
+  if (fault !== undefined) throw new ShovelError(fault.reason.replace(/\/\/\S*@/g, '//'))
   const read = readShovel(parameter)
   const fixedHeaders = target.headers === undefined ? {} : { headers: tableOf(target.headers) }
   // An AMQP 1.0 end leaves its declarations unread, which refuses them.

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { type BackendPermissions, mayEnter, type Principal } from '@warren/auth'
 import type { VhostName } from '@warren/kernel'
+import type { Problem } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { HttpError, notAuthorised } from '../http/http-error.ts'
 
@@ -42,8 +43,13 @@ export async function authenticate(
     if (user.permissions !== undefined) await lookUpVhosts(app, user, user.permissions)
     return { user, peerHost }
   }
-  if (login.error.kind === 'loopbackOnly') throw notAuthorised('User can only log in via localhost')
-  throw new HttpError(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE)
+  if (login.error.kind === 'loopbackOnly')
+    throw notAuthorised('User can only log in via localhost').explained({
+      text: 'This user can only sign in from localhost.',
+    })
+  throw new HttpError(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE).explained({
+    text: 'Incorrect username or password.',
+  })
 }
 
 /** An authentication backend refuses a vhost that it has not looked up, so all vhosts are looked up in advance. */
@@ -76,8 +82,14 @@ export function hasTag({ user }: Caller, need: UserTag): boolean {
 }
 
 export function requireTag(caller: Caller, need: UserTag): void {
-  if (!hasTag(caller, 'management')) throw notAuthorised(REFUSED_TEXTS.management)
-  if (!hasTag(caller, need)) throw notAuthorised(REFUSED_TEXTS[need])
+  if (!hasTag(caller, 'management')) throw tagMissing('management')
+  if (!hasTag(caller, need)) throw tagMissing(need)
+}
+
+function tagMissing(need: UserTag): HttpError {
+  const tags = TAGS[need].map((tag) => `“${tag}”`)
+  const named = tags.length === 1 ? tags[0] : `${tags.slice(0, -1).join(', ')} or ${tags.at(-1)}`
+  return notAuthorised(REFUSED_TEXTS[need]).explained({ text: `The ${named} tag is required.` })
 }
 
 /** An administrator sees every vhost. Other users see those in which they have permissions. */
@@ -86,5 +98,10 @@ export function maySee(app: AppControl, caller: Caller, vhost: VhostName): boole
 }
 
 export function requireVhost(app: AppControl, caller: Caller, vhost: VhostName): void {
-  if (!maySee(app, caller, vhost)) throw notAuthorised('User not authorised to access virtual host')
+  if (!maySee(app, caller, vhost))
+    throw notAuthorised('User not authorised to access virtual host').explained(noPermissionsIn(vhost))
+}
+
+export function noPermissionsIn(vhost: string): Problem {
+  return { field: 'vhost', text: `You have no permissions in the virtual host '${vhost}'.` }
 }

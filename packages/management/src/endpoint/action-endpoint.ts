@@ -5,6 +5,7 @@ import type { Access, QueueRecord } from '@warren/model'
 import {
   type ActionContext,
   type ActionError,
+  actionErrorProblems,
   actionErrorText,
   type Confirmed,
   checkEffects,
@@ -21,7 +22,15 @@ import {
 } from '@warren/operations'
 import type { z } from 'zod'
 import { hasTag, maySee, requireTag } from '../access/caller.ts'
-import { badRequest, HttpError, missing, notAuthorised, notFound, unavailable } from '../http/http-error.ts'
+import {
+  accessRefused,
+  badRequest,
+  HttpError,
+  missing,
+  notAuthorised,
+  notFound,
+  unavailable,
+} from '../http/http-error.ts'
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
 import type { JsonObject } from '../http/request-body.ts'
 import { selected } from '../views/selection.ts'
@@ -128,8 +137,8 @@ export async function perform<Schema extends z.ZodObject, Output>(
 ): Promise<Output> {
   const { given, queue, confirmed } = await admit(call, action, input, refused)
   const context = { ...contextOf(call), confirmed }
-  if (!('takesQueue' in action)) return accepted(await runAction(context, action, given), refused)
-  return accepted(await runOnQueue(context, action, present(queue), given), refused)
+  if (!('takesQueue' in action)) return accepted(await runAction(context, action, given), refused, given)
+  return accepted(await runOnQueue(context, action, present(queue), given), refused, given)
 }
 
 /**
@@ -161,7 +170,7 @@ async function admit<Schema extends z.ZodObject, Output>(
   await requireResources(call, () => permission.resources?.(parsed, call.app.metadata, queue) ?? [])
 
   const request = { intent: call.intent, input: given, queue }
-  const verdict = accepted(await checkEffects(contextOf(call), action, request), refused)
+  const verdict = accepted(await checkEffects(contextOf(call), action, request), refused, given)
   if (verdict.kind === 'run') return { given, queue, confirmed: verdict.confirmed }
   // The response is thrown, so that no route can continue as if the action had run.
   if (verdict.kind === 'dryRun') throw new HttpError(200, verdict.effects)
@@ -192,15 +201,16 @@ function contextOf(call: Call): ActionContext {
 }
 
 /** Throws HttpError for an error. */
-export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording): Value {
+export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording, input?: object): Value {
   if (outcome.ok) return outcome.value
-  throw refused?.(outcome.error) ?? refusalOf(outcome.error)
+  const { error } = outcome
+  throw (refused?.(error) ?? refusalOf(error)).explained(...actionErrorProblems(error, input))
 }
 
 function refusalOf(error: ActionError): HttpError {
   const reason = actionErrorText(error)
   if (error.kind === 'unavailable') return unavailable(reason)
-  if (error.kind === 'accessRefused') return notAuthorised('Access refused.')
+  if (error.kind === 'accessRefused') return accessRefused()
   if (error.kind === 'forbidden') return notAuthorised(reason)
   if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })
   if (error.kind === 'conflict') return new HttpError(409, { error: 'conflict', reason })
@@ -226,7 +236,7 @@ async function permittedQueue(call: Call, access: Access | undefined): Promise<Q
   if (access === 'read' && queue.exclusiveOwner !== undefined && !hasTag(call.caller, 'administrator')) {
     throw badRequest(
       `RESOURCE_LOCKED - cannot obtain exclusive access to locked queue '${queue.name}' in vhost '${queue.vhost}'`,
-    )
+    ).explained({ text: 'Only an administrator can read the exclusive queue of another connection.' })
   }
   return queue
 }

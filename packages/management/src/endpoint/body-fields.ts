@@ -58,7 +58,8 @@ export function shortString(text: string, field: string): string {
 
 function numberProperty(value: Json, name: keyof typeof NUMBER_MAX): number | bigint {
   const digits = typeof value === 'object' ? '' : String(value)
-  if (!/^\d{1,20}$/.test(digits)) throw badRequest(['not_int', name])
+  if (!/^\d{1,20}$/.test(digits))
+    throw badRequest(['not_int', name]).explained({ field: name, text: `${name} must be a whole number.` })
   const exact = BigInt(digits)
   if (exact > NUMBER_MAX[name]) throw badRequest(`${name} must be an integer from 0 to ${NUMBER_MAX[name]}`)
   return exact > Number.MAX_SAFE_INTEGER ? exact : Number(exact)

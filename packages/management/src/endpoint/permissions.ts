@@ -1,9 +1,9 @@
 /** The broker's authorization rules for requests without a session, and the objects that the API must not change. */
 import { mayAccess, publishRefusal, type ResourceKind } from '@warren/auth'
 import type { ExchangeName, UserName } from '@warren/kernel'
-import type { Access } from '@warren/model'
+import { type Access, DEFAULT_EXCHANGE_RESOURCE, type DomainError, domainErrorProblems } from '@warren/model'
 import type { ActingUser, RequiredAccess } from '@warren/operations'
-import { type HttpError, missing, notAuthorised } from '../http/http-error.ts'
+import { accessRefused, type HttpError, missing, notAuthorised } from '../http/http-error.ts'
 import type { Call } from './call.ts'
 
 /** A backend is asked about the exchange first, and then about the routing keys. */
@@ -23,19 +23,25 @@ export async function requireResources(call: Call, required: () => readonly Requ
   if (refusal !== undefined) throw refusal()
 }
 
-const ACCESS_REFUSED = (): HttpError => notAuthorised('Access refused.')
-
 function refusalFor({ app, caller, vhost }: Call, required: RequiredAccess): (() => HttpError) | undefined {
   const { metadata } = app
+  const facts = { vhost, user: caller.user.name }
+  const refused = (error: DomainError) => (): HttpError => accessRefused().explained(...domainErrorProblems(error))
+  const lacks = (access: Access, entity: ResourceKind, name: string) =>
+    refused({ kind: 'accessRefused', access, entity, name: name || DEFAULT_EXCHANGE_RESOURCE, ...facts })
   if (required.kind !== 'publish') {
     const { kind, name, access } = required
-    return mayAccess(metadata, caller.user, { vhost, kind, name }, access) ? undefined : ACCESS_REFUSED
+    return mayAccess(metadata, caller.user, { vhost, kind, name }, access) ? undefined : lacks(access, kind, name)
   }
   const name = required.name as ExchangeName // Only looked up.
   const keys = [undefined, ...new Set(required.routingKeys)]
-  const refusal = keys.map((key) => publishRefusal(metadata, caller.user, { vhost, name }, key)).find(Boolean)
+  const refusals = keys.map((key) => publishRefusal(metadata, caller.user, { vhost, name }, key))
+  const refusal = refusals.find(Boolean)
+  if (refusal === undefined) return undefined
+  if (refusal === 'accessRefused') return lacks('write', 'exchange', name)
   if (refusal === 'noExchange') return () => missing(`no exchange '${name}' in vhost '${vhost}'`)
-  if (refusal !== 'internal') return refusal && ACCESS_REFUSED
+  if (refusal === 'topicAccessRefused')
+    return refused({ kind: refusal, exchange: name, routingKey: keys[refusals.indexOf(refusal)] ?? '', ...facts })
   return () => notAuthorised(`cannot publish to internal exchange '${name}' in vhost '${vhost}'`)
 }
 

@@ -1,5 +1,5 @@
 /** Error responses. A route throws them, and the API sends them. */
-import type { Json } from '@warren/model'
+import type { Json, Problem } from '@warren/model'
 
 export class HttpError extends Error {
   override readonly name = 'HttpError'
@@ -7,12 +7,20 @@ export class HttpError extends Error {
   /** Undefined for a response without a body. */
   readonly body: Json | undefined
   readonly headers: Readonly<Record<string, string>>
+  /** Only the console receives these, so that programs get exactly RabbitMQ's body. */
+  problems: readonly Problem[] = []
 
   constructor(status: number, body?: Json, headers: Readonly<Record<string, string>> = {}) {
     super(`HTTP ${status}`)
     this.status = status
     this.body = body
     this.headers = headers
+  }
+
+  /** Adds sentences for people to a reason that is meant for programs. An earlier explanation is kept. */
+  explained(...problems: readonly Problem[]): this {
+    if (this.problems.length === 0) this.problems = problems
+    return this
   }
 }
 
@@ -27,7 +35,9 @@ export function escaped(text: string): string {
 
 /** The route, or an object in the path, does not exist. */
 export function notFound(): HttpError {
-  return new HttpError(404, { error: 'Object Not Found', reason: 'Not Found' })
+  return new HttpError(404, { error: 'Object Not Found', reason: 'Not Found' }).explained({
+    text: 'The object does not exist. It may have been deleted or renamed.',
+  })
 }
 
 /** Returns an object that the path names, or throws 404. */
@@ -44,6 +54,11 @@ export function missing(reason: string): HttpError {
 /** RabbitMQ responds with 401, not 403, to an authenticated user who lacks a permission. */
 export function notAuthorised(reason: string): HttpError {
   return new HttpError(401, { error: 'not_authorised', reason })
+}
+
+/** RabbitMQ's response does not say which permission is missing. */
+export function accessRefused(): HttpError {
+  return notAuthorised('Access refused.')
 }
 
 export function unavailable(reason: string): HttpError {

@@ -19,10 +19,19 @@ import {
   replyText,
 } from '@warren/codec'
 import { inputUnits, type Log, present, type Scheduler, type Timers } from '@warren/kernel'
+import { type Problem, sentence } from '@warren/model'
 import { type AppControl, siteRefusal } from '@warren/operations'
-import type { ClientConnection, ConnectionSink, Session, SessionChannel, SessionError } from '@warren/session'
+import {
+  type ClientConnection,
+  type ConnectionSink,
+  type Session,
+  type SessionChannel,
+  type SessionError,
+  sessionErrorProblems,
+} from '@warren/session'
+import { noPermissionsIn } from '../access/caller.ts'
 import type { Call } from '../endpoint/call.ts'
-import { badRequest, type HttpError, missing, notAuthorised, unavailable } from '../http/http-error.ts'
+import { accessRefused, badRequest, type HttpError, missing, unavailable } from '../http/http-error.ts'
 
 const HTTP = { name: 'http', metricsLabel: 'http' }
 const SHORT_BYTES_MAX = 255
@@ -40,12 +49,14 @@ export class BrokerRefusal extends Error {
   readonly kind: SessionError['kind'] | undefined
   /** The text without the name of the reply code. */
   readonly explanation: string
+  readonly problems: readonly Problem[]
 
-  constructor(code: number, text: string, kind?: SessionError['kind'], explanation = text) {
+  constructor(code: number, text: string, error?: SessionError, explanation = text) {
     super(text)
     this.explanation = explanation
     this.code = code
-    this.kind = kind
+    this.kind = error?.kind
+    this.problems = error === undefined ? [{ text: sentence(text) }] : sessionErrorProblems(error)
   }
 }
 
@@ -130,7 +141,9 @@ export class HttpSession {
       return session
     } catch (error) {
       session.close()
-      throw session.#failure?.kind === 'vhostAccessRefused' ? notAuthorised('Access refused.') : error
+      throw session.#failure?.kind === 'vhostAccessRefused'
+        ? accessRefused().explained(noPermissionsIn(login.vhost))
+        : error
     }
   }
 
@@ -262,7 +275,7 @@ export class HttpSession {
       this.#log.error('connection crashed', { connection: this.#connection.name, error: error.cause })
     const { code, text, explanation } = toAmqpError(error)
     this.#channel?.abort()
-    this.#failure ??= new BrokerRefusal(code, text, error.kind, explanation)
+    this.#failure ??= new BrokerRefusal(code, text, error, explanation)
     this.notify()
   }
 
@@ -295,7 +308,8 @@ export async function asUser<Value>(
     return await work(session)
   } catch (error) {
     if (!(error instanceof BrokerRefusal)) throw error
-    throw error.code === ReplyCode.connectionForced ? unavailable(error.message) : refuse(error)
+    const response = error.code === ReplyCode.connectionForced ? unavailable(error.message) : refuse(error)
+    throw response.explained(...error.problems)
   } finally {
     session?.close()
   }
@@ -318,6 +332,6 @@ export function openSession({ app, caller: { user, peerHost }, vhost }: Call): P
 /** For declarations, deletions and bindings, whose responses omit the name of the reply code. */
 export function definitionRefused({ code, message, explanation }: BrokerRefusal): HttpError {
   if (code === ReplyCode.connectionForced) return unavailable(message)
-  if (code === ReplyCode.accessRefused) return notAuthorised('Access refused.')
+  if (code === ReplyCode.accessRefused) return accessRefused()
   return code === ReplyCode.notFound ? missing(explanation) : badRequest(explanation)
 }

@@ -1,8 +1,9 @@
-/** RabbitMQ 3.10's error texts for invalid policies. */
+/** RabbitMQ 3.10's error texts for invalid policies, and their explanations for people. */
 
 import { assertNever } from '@warren/kernel'
 import type { PolicyProblem } from '../schema/domain-error.ts'
 import { binaryTerm, isJsonList, type JsonValue, jsonTerm } from '../schema/json-value.ts'
+import { type Problem, sentence } from '../schema/problem.ts'
 import { invalidValueText } from './policy-definition.ts'
 
 /** Lists all problems, except that invalid JSON is reported alone. */
@@ -11,12 +12,39 @@ export function policyProblemsText(problems: readonly PolicyProblem[]): string {
   return `Validation failed\n\n${problems.map((problem) => `${problemText(problem)}\n`).join('')}`
 }
 
-function problemText(problem: PolicyProblem): string {
+export function explainPolicyProblem(problem: PolicyProblem): readonly Problem[] {
+  const text = sentence(problemText(problem, JSON.stringify))
+  switch (problem.kind) {
+    case 'unknownKeys':
+      return problem.entries.map(([field]) => ({ field, text: `${field} is not a key of this kind of policy.` }))
+    case 'invalidPattern':
+      return [{ field: 'pattern', text: sentence(`The pattern is not a valid regular expression: ${problem.reason}`) }]
+    case 'modeMissing':
+      return [{ field: problem.key, text: `${problem.key} requires ha-mode.` }]
+    case 'invalidValue':
+    case 'notForStreams':
+      return [{ field: problem.key, text }]
+    case 'invalidParams':
+      return [{ field: problem.value === undefined ? 'ha-mode' : 'ha-params', text: `ha-params is not valid: ${text}` }]
+    case 'tooManyInSync':
+      return [{ field: 'min-in-sync', text }]
+    case 'retryMinMissing':
+      return [{ field: 'delayed-retry-type', text }]
+    case 'retryMaxTooSmall':
+      return [{ field: 'delayed-retry-max', text }]
+    default:
+      return [{ text }]
+  }
+}
+
+type Notation = (value: JsonValue) => string
+
+function problemText(problem: PolicyProblem, shown: Notation = jsonTerm): string {
   switch (problem.kind) {
     case 'invalidJson':
       return 'the definition is not valid JSON'
     case 'noObject':
-      return `the definition must be a JSON object, ${jsonTerm(problem.value)} given`
+      return `the definition must be a JSON object, ${shown(problem.value)} given`
     case 'emptyDefinition':
       return 'no policy provided'
     case 'unknownKeys': {
@@ -24,7 +52,7 @@ function problemText(problem: PolicyProblem): string {
       return `[${entries.join(',')}] are not recognised policy settings`
     }
     case 'invalidValue':
-      return invalidValueText(problem.key, jsonTerm(problem.value))
+      return invalidValueText(problem.key, shown(problem.value))
     case 'upstreamsTwice':
       return 'cannot specify federation-upstream, federation-upstream-set or federation-upstream-pattern together'
     case 'modeMissing':
@@ -32,7 +60,7 @@ function problemText(problem: PolicyProblem): string {
         ? 'ha-mode must be specified to specify min-in-sync'
         : 'ha-mode must be specified to specify ha-params, ha-sync-mode or ha-promote-on-shutdown'
     case 'invalidParams':
-      return paramsText(problem.mode, problem.value)
+      return paramsText(problem.mode, problem.value, shown)
     case 'tooManyInSync':
       return `min-in-sync is ${problem.minInSync}, but ha-params allow no more than ${problem.replicas} replicas`
     case 'retryMinMissing':
@@ -50,12 +78,12 @@ function problemText(problem: PolicyProblem): string {
   }
 }
 
-function paramsText(mode: string, value: JsonValue | undefined): string {
+function paramsText(mode: string, value: JsonValue | undefined, shown: Notation): string {
   const subject = `ha-mode="${mode}"`
   if (mode === 'all') return `${subject} does not take parameters`
-  const given = value === undefined ? 'none' : jsonTerm(value)
+  const given = value === undefined ? 'none' : shown(value)
   if (mode === 'exactly') return `${subject} takes an integer, ${given} given`
   if (value === undefined || !isJsonList(value)) return `${subject} takes a list, ${given} given`
   if (value.length === 0) return `${subject} list must be non-empty`
-  return `${subject} takes a list of strings, ${jsonTerm(value.filter((item) => typeof item !== 'string'))} was not a string`
+  return `${subject} takes a list of strings, ${shown(value.filter((item) => typeof item !== 'string'))} was not a string`
 }

@@ -103,7 +103,12 @@ export type DomainError =
   /** A limit or switch in the configuration of the proposing node. The command was not proposed. */
   | { readonly kind: 'refusedByConfiguration'; readonly text: string }
   // Permissions.
-  | ({ readonly kind: 'accessRefused'; readonly user: string; readonly reason?: string } & EntityFacts)
+  | ({
+      readonly kind: 'accessRefused'
+      readonly access: 'configure' | 'write' | 'read'
+      readonly user: string
+      readonly reason?: string
+    } & EntityFacts)
   | {
       readonly kind: 'topicAccessRefused'
       readonly reason?: string

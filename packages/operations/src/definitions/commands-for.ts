@@ -228,7 +228,7 @@ function parameterCommands(context: ImportContext, item: JsonObject): readonly C
   }
   const name = textField(item, 'name')
   const command = componentCommand(context.place.app.metadata, { component, vhost, name, value })
-  if (!command.ok) throw new InvalidDefinition(command.error)
+  if (!command.ok) throw new InvalidDefinition(command.error.text)
   return [command.value]
 }
 

@@ -8,6 +8,8 @@ import { mayEnter, type Principal } from '@warren/auth'
 import { fail, ok, parseTrustedJson, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import type { Command, Json, Metadata } from '@warren/model'
 import {
+  type Fault,
+  fault,
   isAmqp10,
   parseBrokerAddress,
   readShovel,
@@ -17,10 +19,11 @@ import {
   UPSTREAM_SET,
   upstreamFaults,
   upstreamSetFaults,
+  wrongValue,
 } from '@warren/shovel'
 import { z } from 'zod'
 import { MUTE_PREFIX } from '../findings/finding.ts'
-import { type ActingUser, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { type ActingUser, defineAction, type Outcome, type Refusal, refusal } from '../registry/action.ts'
 import { parseDocument } from '../registry/entry-points.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
@@ -41,8 +44,8 @@ export function componentCommand(
   metadata: Metadata,
   { component, vhost, name, value }: ComponentParameter,
   author?: Principal,
-): Result<Setting, string> {
-  if (!COMPONENTS.includes(component)) return invalid([`component ${component} not found`])
+): Result<Setting, Refusal> {
+  if (!COMPONENTS.includes(component)) return invalid([fault('component', `component ${component} not found`)])
   const vhostProblem = (text: string): string | undefined => {
     const wanted = text as VhostName // Only looked up.
     if (author === undefined || (metadata.vhost(wanted) !== undefined && mayEnter(metadata, author, wanted)))
@@ -57,7 +60,12 @@ export function componentCommand(
         : upstreamSetFaults(name, value)
   if (faults.length > 0) return invalid(faults)
   if (component === SHOVEL && author !== undefined && forgesUserId(value, author))
-    return invalid([`user "${author.name}" needs the tag impersonator to publish with another user's user_id`])
+    return invalid([
+      fault(
+        'dest-publish-properties',
+        `user "${author.name}" needs the tag impersonator to publish with another user's user_id`,
+      ),
+    ])
   return ok({
     kind: 'setParameter',
     component,
@@ -87,31 +95,32 @@ function forgesUserId(shovel: Json, { name: user, tags }: Principal): boolean {
 }
 
 /** Not checked on import or restore, because a stored shovel can have any number. */
-function bytePropertyFaults(shovel: Json): readonly string[] {
+function bytePropertyFaults(shovel: Json): readonly Fault[] {
   if (!isJsonObject(shovel)) return []
   const { priority = 0, deliveryMode = 0 } = readShovel(shovel).destination.properties
   return Object.entries({ priority, delivery_mode: deliveryMode })
     .filter(([, value]) => !Number.isInteger(value) || value < 0 || value > 255)
-    .map(([name, value]) => `${name} should be an integer from 0 to 255, actually was ${value}`)
+    .map(([name, value]) => wrongValue(name, value, 'an integer from 0 to 255'))
 }
 
 /** Not checked on import or restore either. */
-function ignoredOptionFaults(shovel: Json): readonly string[] {
+function ignoredOptionFaults(shovel: Json): readonly Fault[] {
   if (!isJsonObject(shovel)) return []
   const { source, destination } = readShovel(shovel)
-  const faultsOf = (end: 'src' | 'dest', addresses: readonly string[]): readonly string[] =>
+  const faultsOf = (end: 'src' | 'dest', addresses: readonly string[]): readonly Fault[] =>
     addresses.flatMap((text) => {
       const address = parseBrokerAddress(text)
       if (!address.ok) return []
       const { tls, amqp10 } = address.value
-      const fault = tls?.ignoredOption ?? (isAmqp10(shovel, end) ? amqp10.ignoredOption : undefined)
-      return fault === undefined ? [] : [`${end}-uri: ${fault}`]
+      const ignored = tls?.ignoredOption ?? (isAmqp10(shovel, end) ? amqp10.ignoredOption : undefined)
+      return ignored === undefined ? [] : [fault(`${end}-uri`, `${end}-uri: ${ignored}`, ignored)]
     })
   return [...faultsOf('src', source.addresses), ...faultsOf('dest', destination.addresses)]
 }
 
-function invalid(faults: readonly string[]): Result<never, string> {
-  return fail(`Validation failed\n\n${faults.join('\n')}\n`)
+function invalid(faults: readonly Fault[]): Result<never, Refusal> {
+  const text = `Validation failed\n\n${faults.map(({ reason }) => reason).join('\n')}\n`
+  return fail({ kind: 'rejected', text, problems: faults.flatMap(({ problems }) => problems) })
 }
 
 const PARAMETER = { component: z.string(), vhost: VHOST, name: z.string() }
@@ -126,7 +135,7 @@ export const setParameter = defineAction({
     const { component, value } = parameter
     const faults = valid.ok && component === SHOVEL ? [...bytePropertyFaults(value), ...ignoredOptionFaults(value)] : []
     const command = faults.length > 0 ? invalid(faults) : valid
-    return command.ok ? app.propose(command.value) : refusal('rejected', command.error)
+    return command.ok ? app.propose(command.value) : command
   },
   commands: [
     {

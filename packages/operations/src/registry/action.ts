@@ -10,10 +10,13 @@ import {
   type Access,
   type Command,
   type DomainError,
+  domainErrorProblems,
   domainErrorText,
   type ExchangeRecord,
   type Metadata,
+  type Problem,
   type QueueRecord,
+  sentence,
 } from '@warren/model'
 import type { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
@@ -196,6 +199,8 @@ export type Refusal = {
   readonly kind: (typeof REFUSAL_KINDS)[number]
   readonly text: string
   readonly cause?: DomainError
+  /** Needed if `text` is not plain English, or concerns one field. */
+  readonly problems?: readonly Problem[]
 }
 /** Why an action failed. ctl turns the kind into an exit code, and the HTTP API into a status. */
 export type ActionError = Refusal | DomainError | Unavailable
@@ -210,6 +215,16 @@ export function unavailable(text: string): Failure<ActionError> {
 
 export function actionErrorText(error: ActionError): string {
   return hasOwnText(error) ? error.text : domainErrorText(error).text
+}
+
+/** Explains the error to a person. `input` is that of the action, in which an invalid pattern is looked up. */
+export function actionErrorProblems(error: ActionError, input: object = {}): readonly Problem[] {
+  if (hasOwnText(error)) return ('problems' in error ? error.problems : undefined) ?? [{ text: sentence(error.text) }]
+  if (error.kind !== 'invalidRegex') return domainErrorProblems(error)
+
+  const text = sentence(`'${error.pattern}' is not a valid regular expression: ${error.reason}`)
+  const field = Object.entries(input).find(([, value]) => value === error.pattern)?.[0]
+  return [field === undefined ? { text } : { field, text }]
 }
 
 function hasOwnText(error: ActionError): error is Refusal | Unavailable {

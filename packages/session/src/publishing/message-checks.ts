@@ -111,7 +111,13 @@ export function routeError(
   const facts = { vhost, user, ...disclosure(principal, vhost, { kind, name: exchange, access: 'write', routingKey }) }
   switch (outcome) {
     case 'accessRefused':
-      return { kind: 'accessRefused', entity: 'exchange', name: exchange || DEFAULT_EXCHANGE_RESOURCE, ...facts }
+      return {
+        kind: 'accessRefused',
+        access: 'write',
+        entity: 'exchange',
+        name: exchange || DEFAULT_EXCHANGE_RESOURCE,
+        ...facts,
+      }
     case 'topicAccessRefused':
       return { kind: 'topicAccessRefused', exchange, routingKey, ...facts }
     case 'internal':

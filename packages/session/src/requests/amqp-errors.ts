@@ -5,7 +5,16 @@
 
 import type { Permission } from '@warren/auth'
 import { AmqpError, decodeErrorToAmqp, ReplyCode } from '@warren/codec'
-import { type DomainError, domainErrorText, entityText, type QueueRecord, refusedText } from '@warren/model'
+import {
+  type DomainError,
+  domainErrorProblems,
+  domainErrorText,
+  entityText,
+  type Problem,
+  type QueueRecord,
+  refusedText,
+  sentence,
+} from '@warren/model'
 import { memoryRefusalText, neverFitsText } from '@warren/resources'
 import type { SessionError } from '../node/session-error.ts'
 
@@ -167,6 +176,14 @@ export function toAmqpError(error: SessionError): AmqpError {
   }
   const { code, text } = domainErrorText(error)
   return new AmqpError(code, text)
+}
+
+/** Explains the error to a person. */
+export function sessionErrorProblems(error: SessionError): readonly Problem[] {
+  const isPlain = error.kind === 'malformedContent' || error.kind === 'unverified' || isOwnError(error)
+  if (!isPlain) return domainErrorProblems(error)
+  const { explanation, text } = toAmqpError(error)
+  return [{ text: sentence(explanation ?? text) }]
 }
 
 function isOwnError(error: SessionError): error is OwnError {

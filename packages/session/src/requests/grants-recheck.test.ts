@@ -14,18 +14,18 @@ function start() {
 
 test.each([
   [{ kind: 'vhost' }, { kind: 'vhostAccessRefused' }],
-  [READ, { kind: 'accessRefused', entity: 'queue', name: 'q' }],
+  [READ, { kind: 'accessRefused', access: 'read', entity: 'queue', name: 'q' }],
   [
     { ...READ, name: '' },
-    { kind: 'accessRefused', entity: 'queue', name: '' },
+    { kind: 'accessRefused', access: 'read', entity: 'queue', name: '' },
   ],
   [
     { ...READ, kind: 'exchange' },
-    { kind: 'accessRefused', entity: 'exchange', name: 'q' },
+    { kind: 'accessRefused', access: 'read', entity: 'exchange', name: 'q' },
   ],
   [
     { ...READ, kind: 'exchange', name: '' },
-    { kind: 'accessRefused', entity: 'exchange', name: 'amq.default' },
+    { kind: 'accessRefused', access: 'read', entity: 'exchange', name: 'amq.default' },
   ],
 ])('the missing permission %j is reported as %j', (permission, error) => {
   const { node, grants } = start()

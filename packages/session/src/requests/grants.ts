@@ -179,6 +179,6 @@ export class Grants {
     if (kind === 'topic')
       return { kind: 'topicAccessRefused', routingKey: missing.routingKey, exchange: name, ...facts }
     const shown = kind === 'exchange' && name === '' ? DEFAULT_EXCHANGE_RESOURCE : name
-    return { kind: 'accessRefused', entity: kind, name: shown, ...facts }
+    return { kind: 'accessRefused', access: missing.access, entity: kind, name: shown, ...facts }
   }
 }

@@ -53,6 +53,9 @@ const AMBIGUOUS_PASSWORD = /^[^:]*:[^/?#]*[/?#].*@/s
 const CREDENTIALS = /@|password/i
 const MILLISECONDS = /^\d{1,9}$/
 const HEX_BYTE = /^[0-9a-fA-F]{2}$/
+const NUMBERS = ['channel_max', 'frame_max', 'heartbeat', 'connection_timeout']
+/** Connection fields that RabbitMQ does not allow in a query. */
+const FIXED = ['username', 'virtual_host', 'host', 'port', 'node', 'ssl_options', 'client_properties', 'socket_options']
 
 /** A parse error. Its message is the Erlang term in RabbitMQ's error text. */
 class Refusal extends Error {
@@ -87,6 +90,30 @@ export function addressErrorKind(text: string): string | undefined {
     if (!(error instanceof Refusal)) throw error
     return error.kind
   }
+}
+
+const BAD_ESCAPE = 'A % must be followed by two hexadecimal digits. Write % itself as %25.'
+const BAD_SCHEME = 'The URI must start with amqp:// or amqps://.'
+const PROBLEMS: Readonly<Record<string, string>> = {
+  unable_to_parse_uri: BAD_SCHEME,
+  unexpected_uri_scheme: BAD_SCHEME,
+  port_out_of_range: 'The port must be a number from 1 to 65535. In a password, write / ? and # as %2F, %3F and %23.',
+  port_requires_host: 'A URI with a port needs a host.',
+  tls_requires_host: 'A URI that starts with amqps:// needs a host.',
+  hostname_requires_host: 'A URI with the option hostname needs a host.',
+  invalid_vhost: 'Write a / in the name of the virtual host as %2F.',
+  unterminated_entity: BAD_ESCAPE,
+  invalid_entitiy: BAD_ESCAPE,
+  unknown_mechanism: 'The option auth_mechanism must be plain, amqplain or external.',
+  invalid_amqp_params_parameter: `The options ${NUMBERS.join(', ')} must be whole numbers, and ${FIXED.join(', ')} are not allowed as options.`,
+  invalid_ssl_parameter:
+    'The option verify must be verify_peer or verify_none, and fail_if_no_peer_cert true or false.',
+}
+
+/** Explains the error to a person, and quotes no part of the address. Undefined for a valid address. */
+export function addressProblem(text: string): string | undefined {
+  const kind = addressErrorKind(text)
+  return kind === undefined ? undefined : (PROBLEMS[kind] ?? 'The URI is not valid.')
 }
 
 /** The address without credentials and options, even if it is invalid. */
@@ -235,9 +262,6 @@ type AddressOptions = Pick<BrokerAddress, 'mechanisms' | 'heartbeatSeconds' | 't
 
 const HEARTBEAT_SECONDS = 10
 const TIMEOUT_MS = 30_000
-const NUMBERS = ['channel_max', 'frame_max', 'heartbeat', 'connection_timeout']
-/** Connection fields that RabbitMQ does not allow in a query. */
-const FIXED = ['username', 'virtual_host', 'host', 'port', 'node', 'ssl_options', 'client_properties', 'socket_options']
 const MECHANISMS = new Map<string, Mechanism>([
   ['plain', 'PLAIN'],
   ['amqplain', 'AMQPLAIN'],

@@ -50,5 +50,5 @@ test.each<[Json, string[]]>([
   [[{}], ['Key "upstream" not found in s']],
   [{}, ['s must be a list of objects that each name an upstream']],
 ])('the upstream set %j has the errors %j', (value, errors) => {
-  expect(upstreamSetFaults('s', value)).toEqual(errors)
+  expect(upstreamSetFaults('s', value).map(({ reason }) => reason)).toEqual(errors)
 })

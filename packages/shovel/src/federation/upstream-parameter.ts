@@ -2,6 +2,8 @@
 import { compilePattern, type Json } from '@warren/model'
 import {
   type Check,
+  type Fault,
+  fault,
   faultsOf,
   isAddress,
   isFlag,
@@ -64,12 +66,12 @@ export function upstreamFaults(
   value: Json,
   mayEnter: (vhost: string) => string | undefined,
   vhost: string,
-): readonly string[] {
+): readonly Fault[] {
   return faultsOf(name, { uri: { needed: isAddress(mayEnter, vhost) }, ...SHARED }, value)
 }
 
-export function upstreamSetFaults(name: string, value: Json): readonly string[] {
-  if (!Array.isArray(value)) return [`${name} must be a list of objects that each name an upstream`]
+export function upstreamSetFaults(name: string, value: Json): readonly Fault[] {
+  if (!Array.isArray(value)) return [fault('value', `${name} must be a list of objects that each name an upstream`)]
   const isMember: Check = (set, member) => faultsOf(set, { upstream: { needed: isText }, ...SHARED }, member)
   return value.flatMap((member: Json) => isMember(name, member))
 }

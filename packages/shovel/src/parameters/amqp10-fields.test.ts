@@ -5,7 +5,7 @@ import { readAmqp10Target } from './amqp10-fields.ts'
 import { shovelFaults } from './shovel-parameter.ts'
 
 const errorsOf = (changes: object) =>
-  shovelFaults('s', JSON.parse(shovelJson({ ...TO_ADDRESS, ...changes })), () => undefined)
+  shovelFaults('s', JSON.parse(shovelJson({ ...TO_ADDRESS, ...changes })), () => undefined).map(({ reason }) => reason)
 
 test.each([
   { 'dest-properties': { creation_time: 0, group_sequence: 0xffffffff } },

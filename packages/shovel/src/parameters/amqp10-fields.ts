@@ -1,7 +1,7 @@
 /** Validates and reads the keys of a shovel that only an AMQP 1.0 destination has. */
 import { type MapEntry, NULL_VALUE, Property, stringValue, symbolValue, type Value } from '@warren/amqp10-codec'
-import { erlangTermOfJson, type Json } from '@warren/model'
-import { type Check, faultsOf, isObject, isText, type JsonObject } from './field-rules.ts'
+import type { Json } from '@warren/model'
+import { type Check, fault, faultsOf, isObject, isText, type JsonObject, wrongValue } from './field-rules.ts'
 
 /** An AMQP 1.0 destination: its address, and what the shovel sets in each message. */
 export interface Amqp10Target {
@@ -35,7 +35,7 @@ function isCountUpTo(max: number): Check {
   return (name, value) =>
     typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max
       ? []
-      : [`${name} should be an integer from 0 to ${max}, actually was ${erlangTermOfJson(value)}`]
+      : [wrongValue(name, value, `an integer from 0 to ${max}`)]
 }
 
 const PROPERTY_RULES = Object.fromEntries(
@@ -53,7 +53,9 @@ function isEmptyList(value: Json): boolean {
 export const isLinkAddress: Check = (name, value) => {
   if (typeof value !== 'string') return isText(name, value)
   const bytes = Buffer.byteLength(value)
-  return bytes > 0 && bytes <= ADDRESS_BYTES_MAX ? [] : [`${name} should have 1 to ${ADDRESS_BYTES_MAX} bytes`]
+  return bytes > 0 && bytes <= ADDRESS_BYTES_MAX
+    ? []
+    : [fault(name, `${name} should have 1 to ${ADDRESS_BYTES_MAX} bytes`)]
 }
 
 export const areAmqp10Properties: Check = (name, value) =>
@@ -61,10 +63,10 @@ export const areAmqp10Properties: Check = (name, value) =>
 
 export const areSimpleValues: Check = (name, value) => {
   if (isEmptyList(value)) return []
-  if (!isObject(value)) return [`${name} should be a map, actually was ${erlangTermOfJson(value)}`]
+  if (!isObject(value)) return [wrongValue(name, value, 'a JSON object', 'a map')]
   return Object.entries(value)
     .filter(([, item]) => typeof item === 'object' && item !== null)
-    .map(([key]) => `${key} in ${name} should be a string, a number or a boolean`)
+    .map(([key]) => fault(name, `${key} in ${name} should be a string, a number or a boolean`))
 }
 
 /** `shovel` must have passed the checks above. */

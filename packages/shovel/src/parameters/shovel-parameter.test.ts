@@ -7,7 +7,8 @@ import { KEEP_PROTOCOL, readShovel, shovelFaults } from './shovel-parameter.ts'
 const GOOD = { 'src-uri': 'amqp://', 'src-queue': 'a', 'dest-uri': 'amqp://h', 'dest-queue': 'b' }
 const ENDING = 'src-delete-after should be a number greater than or equal to 0, "never" or "queue-length", actually was'
 
-const faults = (value: Json) => shovelFaults('mine', value, (vhost) => (vhost === '/' ? undefined : `not ${vhost}`))
+const faults = (value: Json) =>
+  shovelFaults('mine', value, (vhost) => (vhost === '/' ? undefined : `not ${vhost}`)).map(({ reason }) => reason)
 
 /** As RabbitMQ 3.10.8 answers. */
 test.each<[Json, readonly string[]]>([

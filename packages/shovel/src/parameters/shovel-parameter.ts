@@ -1,6 +1,6 @@
 /** Validates and reads the shovel parameter, with RabbitMQ's error texts (RabbitMQ: Configuring Dynamic Shovels). */
 import type { BasicProperties, FieldTable, Method } from '@warren/codec'
-import { erlangTermOfJson, type Json } from '@warren/model'
+import type { Json } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import {
   type Amqp10Target,
@@ -12,6 +12,8 @@ import {
 import {
   areArguments,
   type Check,
+  type Fault,
+  fault,
   faultsOf,
   isAddress,
   isFlag,
@@ -22,6 +24,7 @@ import {
   isText,
   type JsonObject,
   type Rules,
+  wrongValue,
 } from './field-rules.ts'
 
 export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
@@ -123,18 +126,18 @@ const isProtocol: Check = (name, value) => {
 const isEnding: Check = (name, value) => {
   const isCount = typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
   if (isCount || value === 'never' || value === 'queue-length') return []
-  return [`${name} should be ${ENDINGS}, actually was ${erlangTermOfJson(value)}`]
+  return [wrongValue(name, value, ENDINGS)]
 }
 
 /** An AMQP 1.0 source does not report the length of its queue. */
 const isAmqp10Ending: Check = (name, value) =>
   value === 'queue-length'
-    ? [`${name} should be a number greater than or equal to 0 or "never" with the protocol amqp10`]
+    ? [fault(name, `${name} should be a number greater than or equal to 0 or "never" with the protocol amqp10`)]
     : isEnding(name, value)
 
 const isInteger: Check = (name, value) =>
   typeof value === 'number' && !Number.isInteger(value)
-    ? [`${name} should be an integer, actually was ${value}`]
+    ? [wrongValue(name, value, 'an integer')]
     : isNumber(name, value)
 
 /** Keyed by the property's name in a parameter. */
@@ -193,12 +196,12 @@ const AMQP10_DESTINATION: Rules = {
   'dest-properties': areAmqp10Properties,
 }
 
-/** Returns one message per problem. `mayEnter` returns why the user may not access a local vhost, if so. */
+/** `mayEnter` returns why the user may not access a local vhost, if so. */
 export function shovelFaults(
   name: string,
   value: Json,
   mayEnter: (vhost: string) => string | undefined,
-): readonly string[] {
+): readonly Fault[] {
   const source: Rules = isAmqp10(value, 'src')
     ? { 'src-address': { needed: isLinkAddress }, 'src-prefetch-count': isNumber, 'src-delete-after': isAmqp10Ending }
     : BASIC_SOURCE
@@ -219,20 +222,22 @@ export function isAmqp10(shovel: Json, end: 'src' | 'dest'): boolean {
   return isObject(shovel) && shovel[`${end}-protocol`] === 'amqp10'
 }
 
-function contradictions(value: JsonObject): readonly string[] {
+function contradictions(value: JsonObject): readonly Fault[] {
   const has = (key: string): boolean => value[key] !== undefined
-  const faults: string[] = []
+  const faults: Fault[] = []
   if (!has('src-exchange') && !has('src-queue') && !isAmqp10(value, 'src'))
-    faults.push("Must specify 'src-exchange' or 'src-queue'")
-  if (has('src-exchange') && has('src-queue')) faults.push("Cannot specify 'src-exchange' and 'src-queue'")
+    faults.push(fault('src-queue', "Must specify 'src-exchange' or 'src-queue'"))
+  if (has('src-exchange') && has('src-queue'))
+    faults.push(fault('src-queue', "Cannot specify 'src-exchange' and 'src-queue'"))
   if (value['ack-mode'] === 'no-ack' && typeof (value['src-delete-after'] ?? value['delete-after']) === 'number')
-    faults.push("Cannot specify 'no-ack' and numerical 'delete-after'")
+    faults.push(fault('ack-mode', "Cannot specify 'no-ack' and numerical 'delete-after'"))
   for (const end of ['src', 'dest']) {
     const hasHost = addressesOf(value[`${end}-uri`]).some((address) => !isInnerAddress(address))
     if (value[`${end}-protocol`] === 'local' && hasHost)
-      faults.push(`${end}-protocol local needs an address without a host, such as amqp:///VHOST`)
+      faults.push(fault(`${end}-uri`, `${end}-protocol local needs an address without a host, such as amqp:///VHOST`))
   }
-  if (has('dest-exchange') && has('dest-queue')) faults.push("Cannot specify 'dest-exchange' and 'dest-queue'")
+  if (has('dest-exchange') && has('dest-queue'))
+    faults.push(fault('dest-queue', "Cannot specify 'dest-exchange' and 'dest-queue'"))
   return faults
 }
 

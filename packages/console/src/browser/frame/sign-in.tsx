@@ -3,7 +3,7 @@ import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Icon } from '../parts/icon.tsx'
 import { Notice } from '../parts/notice.tsx'
-import { ApiError, reasonOf } from '../state/api.ts'
+import { reasonOf } from '../state/api.ts'
 import { refreshAll } from '../state/live.ts'
 import { type Provider, providerOf, signIn, signInWithProvider } from '../state/session.ts'
 
@@ -38,7 +38,7 @@ export function SignInPage({ isAgain }: { readonly isAgain: boolean }): JSX.Elem
       await signIn(String(form.get('username')), String(form.get('password')))
       refreshAll()
     } catch (failure) {
-      setError(signInErrorText(failure))
+      setError(reasonOf(failure))
     }
     setBusy(false)
   }
@@ -81,17 +81,4 @@ function NameAndPassword(): JSX.Element {
       </label>
     </>
   )
-}
-
-/** By `reason`, which is a fixed value and the only code that a refusal has in RabbitMQ's HTTP API. */
-const SIGN_IN_TEXTS: Readonly<Record<string, string>> = {
-  'Login failed': 'Incorrect username or password.',
-  'Not management user':
-    'This user has no access to the console. The tag “management”, “policymaker”, “monitoring” or “administrator” is required.',
-  'User can only log in via localhost': 'This user can only sign in from localhost.',
-}
-
-function signInErrorText(error: unknown): string {
-  if (!(error instanceof ApiError) || error.status !== 401) return reasonOf(error)
-  return SIGN_IN_TEXTS[error.message] ?? error.message
 }

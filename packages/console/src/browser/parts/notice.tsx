@@ -49,18 +49,9 @@ export function Failure({ error, what, name }: FailureProps): JSX.Element {
   )
 }
 
-const PERMISSION_TEXTS: Readonly<Record<string, string>> = {
-  'Not administrator user': 'The “administrator” tag is required.',
-  'Not monitor user': 'The “monitoring” or “administrator” tag is required.',
-  'Not management user': 'The “management”, “policymaker”, “monitoring” or “administrator” tag is required.',
-  'User not authorised to access virtual host': 'You have no permissions in this vhost.',
-  'Access refused.': 'Read permission on this queue is required.',
-  'User not authorised to access object': 'The object belongs to another user, or requires a tag that you do not have.',
-}
-
 function meaning({ status, message }: ApiError): string {
   if (status === 404) return 'The object may have been deleted or renamed.'
-  return PERMISSION_TEXTS[message] ?? message
+  return message
 }
 
 export function Loading(): JSX.Element {

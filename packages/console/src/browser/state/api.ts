@@ -1,4 +1,5 @@
 /** Calls to the HTTP API of the node that served the page. */
+import type { Problem } from '@warren/operations/types'
 import { exactText, parseExact } from '../text/exact-json.ts'
 import { noticeVersion } from './own-version.ts'
 
@@ -8,9 +9,17 @@ export class ApiError extends Error {
   readonly status: number
   /** The node responded but could not reach another node. */
   readonly isPeerFailure: boolean
+  /** The sentences of `message`, each with the field that it concerns. */
+  readonly problems: readonly Problem[]
 
-  constructor(status: number, reason: string, isPeerFailure = false) {
-    super(reason)
+  constructor(
+    status: number,
+    reason: string,
+    isPeerFailure = false,
+    problems: readonly Problem[] = [{ text: reason }],
+  ) {
+    super(problems.map(({ text }) => text).join(' '))
+    this.problems = problems
     this.status = status
     this.isPeerFailure = isPeerFailure
   }
@@ -90,14 +99,17 @@ export async function fetchBytes(path: string): Promise<Uint8Array> {
 function refusal(status: number, text: string): ApiError {
   let reason: unknown = ''
   let kind: unknown = ''
+  let problems: readonly Problem[] | undefined
   try {
     const answer = JSON.parse(text) as {
       readonly error?: unknown
       readonly reason?: unknown
       readonly detail?: unknown
+      readonly problems?: readonly Problem[]
     }
     reason = answer.detail ?? answer.reason ?? answer.error
     kind = answer.error
+    problems = answer.detail === undefined ? answer.problems : undefined
   } catch {
     reason = text.slice(0, 300)
   }
@@ -106,17 +118,16 @@ function refusal(status: number, text: string): ApiError {
   const isPeerFailure = kind === 'unavailable' && !/ on this node$/.test(words ?? '')
   return new ApiError(
     status,
-    words === '' || words === undefined ? `The node returned HTTP ${status}.` : plain(words),
+    words === '' || words === undefined ? `The node returned HTTP ${status}.` : words,
     isPeerFailure,
+    problems,
   )
-}
-
-/** The API escapes policy errors for HTML, but the console renders them as text. */
-function plain(text: string): string {
-  const signs: Readonly<Record<string, string>> = { lt: '<', gt: '>', quot: '"', amp: '&' }
-  return text.replace(/&(lt|gt|quot|amp);/g, (whole, name: string) => signs[name] ?? whole).trim()
 }
 
 export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
+}
+
+export function problemsOf(error: unknown): readonly Problem[] {
+  return error instanceof ApiError ? error.problems : [{ text: reasonOf(error) }]
 }

@@ -141,7 +141,10 @@ function payload(body: JsonObject): Buffer {
   if (body['payload_encoding'] === 'string') return Buffer.from(text)
   if (body['payload_encoding'] === 'base64') {
     if (!/^[A-Za-z0-9+/\s]*(?:={1,2}\s*)?$/.test(text))
-      throw badRequest(['not_base64', text.slice(0, QUOTED_LENGTH_MAX)])
+      throw badRequest(['not_base64', text.slice(0, QUOTED_LENGTH_MAX)]).explained({
+        field: 'payload',
+        text: 'The body is not valid base64.',
+      })
     return Buffer.from(text, 'base64')
   }
   throw badRequest(['unsupported_encoding', body['payload_encoding'] ?? ''])

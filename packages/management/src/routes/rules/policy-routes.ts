@@ -128,7 +128,9 @@ function policyRule(body: JsonObject, isOperators: boolean) {
 function priorityOf({ priority }: JsonObject): number {
   const number = typeof priority === 'object' && priority !== null ? Number.NaN : Number(priority ?? 0)
   if (Number.isSafeInteger(number)) return number
-  throw badRequest(`Validation failed\n\npriority should be a number, actually was ${stringifyJson(priority)}\n`)
+  throw badRequest(
+    `Validation failed\n\npriority should be a number, actually was ${stringifyJson(priority)}\n`,
+  ).explained({ field: 'priority', text: 'The priority must be a whole number of at most 15 digits.' })
 }
 
 export function escapedRefusal(error: ActionError): HttpError | undefined {

@@ -267,12 +267,16 @@ function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Elem
         }
         confirmation={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
         nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, preset })}
-        problem={secret === 'set' && password === '' ? 'Enter a password.' : undefined}
+        problem={secret === 'set' && password === '' ? { field: 'password', text: 'Enter a password.' } : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
-        {user === undefined ? <TextField label="Name" value={name} onChange={setName} isRequired /> : null}
+        {user === undefined ? (
+          <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
+        ) : null}
         <ChoiceField label="Password" value={secret} values={choices} onChange={setSecret} />
-        {secret === 'set' ? <TextField label="New password" value={password} onChange={setPassword} isSecret /> : null}
+        {secret === 'set' ? (
+          <TextField label="New password" field="password" value={password} onChange={setPassword} isSecret />
+        ) : null}
         {user === undefined ? (
           <ChoiceField
             label="Virtual host"

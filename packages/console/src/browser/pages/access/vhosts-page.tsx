@@ -139,6 +139,8 @@ function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX.Elemen
             help="You get full permissions in the new vhost. Other users need permissions to access it."
             value={name}
             onChange={setName}
+            isTrimmed
+            field="name"
             isRequired
           />
         ) : null}

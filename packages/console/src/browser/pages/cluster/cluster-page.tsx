@@ -44,6 +44,8 @@ function NameForm(): JSX.Element {
           help="Shown on every page and in confirmations, and reported to clients."
           value={name}
           onChange={setName}
+          isTrimmed
+          field="name"
           isRequired
         />
       </Form>

@@ -124,11 +124,18 @@ export function BindForm({ vhost, from, toQueue }: BindProps): JSX.Element {
     <Panel title={from === undefined ? `Bind ${toQueue}` : `Bind to ${from}`}>
       <Form action="Bind" request={request} problem={table.ok ? undefined : table.problem}>
         {from === undefined ? (
-          <TextField label="From exchange" value={other} onChange={setOther} known={known} isRequired />
+          <TextField
+            label="From exchange"
+            field="exchange"
+            value={other}
+            onChange={setOther}
+            known={known}
+            isRequired
+          />
         ) : (
           <>
             <ChoiceField label="Destination type" value={kind} values={KINDS} onChange={setKind} />
-            <TextField label="Name" value={other} onChange={setOther} known={known} isRequired />
+            <TextField label="Name" field={kind} value={other} onChange={setOther} known={known} isRequired />
           </>
         )}
         <TextField

@@ -144,7 +144,7 @@ function ExchangeForm(): JSX.Element {
         onDone={() => go(hashOf(['exchanges', vhost, name]))}
       >
         <VhostField vhost={vhost} access="configure" onChange={setVhost} />
-        <TextField label="Name" value={name} onChange={setName} isRequired />
+        <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
         <ChoiceField
           label="Type"
           apiKey="type"

@@ -214,7 +214,7 @@ function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined }): JSX
         {shovel === undefined ? (
           <>
             <VhostField vhost={vhost} onChange={setVhost} />
-            <TextField label="Name" value={name} onChange={setName} isRequired />
+            <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
           </>
         ) : null}
         <EndFields end="src" draft={from} onChange={setFrom} />

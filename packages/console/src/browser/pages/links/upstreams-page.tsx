@@ -133,7 +133,7 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
         {upstream === undefined ? (
           <>
             <VhostField vhost={vhost} onChange={setVhost} />
-            <TextField label="Name" value={name} onChange={setName} isRequired />
+            <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
           </>
         ) : null}
         <TextField

@@ -53,7 +53,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
       ? 'Add at least one key to the definition.'
       : /^-?\d+$/.test(priority)
         ? undefined
-        : 'The priority must be a whole number.'
+        : { field: 'priority', text: 'The priority must be a whole number.' }
   const previewed = { ...body, name, operator: isOperators }
   const confirmation = async (): Promise<Warning | undefined> => {
     const replaced = policy === undefined ? await replaceWarning('policy', name, apiPath(kind, where)) : undefined
@@ -79,7 +79,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         {policy === undefined ? (
           <>
             <VhostField vhost={vhost} onChange={setVhost} />
-            <TextField label="Name" value={name} onChange={setName} isRequired />
+            <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
           </>
         ) : null}
         <TextField
@@ -99,6 +99,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
           help="If several policies match, the one with the highest priority applies."
           value={priority}
           onChange={setPriority}
+          isTrimmed
         />
         <ArgumentEditor legend="Definition" known={POLICY_KEYS} rows={rows} onChange={setRows} />
         <PolicyPreview vhost={where} policy={problem === undefined ? previewed : undefined} />

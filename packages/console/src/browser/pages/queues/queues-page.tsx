@@ -300,7 +300,7 @@ function QueueForm(): JSX.Element {
         onDone={() => go(hashOf(['queues', vhost, name]))}
       >
         <VhostField vhost={vhost} access="configure" onChange={setVhost} />
-        <TextField label="Name" value={name} onChange={setName} isRequired />
+        <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
         <ChoiceField label="Type" apiKey="x-queue-type" value={type} values={NEW_TYPES} onChange={setType} />
         {type !== 'classic' ? null : (
           <>

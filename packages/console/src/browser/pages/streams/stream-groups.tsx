@@ -128,6 +128,7 @@ function RewindForm({ of, groups }: { readonly of: ObjectName; readonly groups: 
           help="first, next, an offset, or a time such as 2026-01-31T12:00:00Z."
           value={position}
           onChange={setPosition}
+          isTrimmed
           isRequired
         />
       </Form>

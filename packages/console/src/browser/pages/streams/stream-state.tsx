@@ -92,6 +92,7 @@ export function TruncateForm({ vhost, name }: ObjectName): JSX.Element {
           help="An offset, or a time such as 2026-01-31T12:00Z."
           value={first}
           onChange={setFirst}
+          isTrimmed
           isRequired
         />
       </Form>

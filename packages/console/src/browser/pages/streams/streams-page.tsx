@@ -167,12 +167,13 @@ function SuperStreamForm(): JSX.Element {
         onDone={() => go(hashOf(['streams', vhost, name]))}
       >
         <VhostField vhost={vhost} access="configure" onChange={setVhost} />
-        <TextField label="Name" value={name} onChange={setName} isRequired />
+        <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
         <TextField
           label="Partitions"
           help="A number, or binding keys separated by commas."
           value={partitions}
           onChange={setPartitions}
+          isTrimmed
           isRequired
         />
         <ArgumentEditor legend="Arguments of each partition" known={STREAM_ARGUMENTS} rows={rows} onChange={setRows} />
@@ -206,6 +207,7 @@ function GrowForm({ vhost, name, partitions }: SuperStream<Partition>): JSX.Elem
           help={`A multiple of ${partitions.length}.`}
           value={total}
           onChange={setTotal}
+          isTrimmed
           isRequired
         />
       </Form>

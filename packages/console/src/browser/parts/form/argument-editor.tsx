@@ -6,6 +6,7 @@ import { durationText } from '../../text/times.ts'
 import { Options } from '../choice.tsx'
 import { Icon } from '../icon.tsx'
 import { type ArgumentKind, type ArgumentRow, argumentValue, type KnownArgument } from './argument-values.ts'
+import { FieldProblem, useFieldProblem } from './field-problems.tsx'
 
 interface EditorProps {
   readonly legend: string
@@ -76,13 +77,16 @@ type RowProps = {
 }
 
 function Row({ row, known, onChange }: RowProps): JSX.Element {
+  const problem = useFieldProblem(row.name)
+  const isInvalid = problem !== undefined
   if (known !== undefined)
     return (
       <div class="field">
         <span>
           {known.title} <code class="api-key">{known.name}</code>
         </span>
-        <Value label={known.title} row={row} choices={known.choices} onChange={onChange} />
+        <Value label={known.title} row={row} choices={known.choices} isInvalid={isInvalid} onChange={onChange} />
+        <FieldProblem text={problem} />
         <small class="quiet">
           {readAs(row)}
           {known.help}
@@ -100,13 +104,14 @@ function Row({ row, known, onChange }: RowProps): JSX.Element {
       <select
         aria-label="Type"
         value={row.kind}
-        onChange={({ currentTarget: { value } }) =>
+        onInput={({ currentTarget: { value } }) =>
           onChange({ ...row, kind: KINDS.find(([kind]) => kind === value)?.[0] ?? 'text' })
         }
       >
         <Options values={KINDS} />
       </select>
-      <Value label="Value" row={row} choices={undefined} onChange={onChange} />
+      <Value label="Value" row={row} choices={undefined} isInvalid={isInvalid} onChange={onChange} />
+      <FieldProblem text={problem} />
     </div>
   )
 }
@@ -121,16 +126,29 @@ function readAs({ kind, text }: ArgumentRow): JSX.Element | null {
 
 type ValueProps = Omit<RowProps, 'known'> & {
   readonly label: string
+  readonly isInvalid: boolean
   readonly choices: readonly string[] | undefined
 }
 
-function Value({ label, row, choices, onChange }: ValueProps) {
+function Value({ label, row, choices, isInvalid, onChange }: ValueProps) {
   const values = choices ?? (row.kind === 'yes' ? ['true', 'false'] : undefined)
   const change = (text: string): void => onChange({ ...row, text })
   if (values === undefined)
-    return <input aria-label={label} value={row.text} onInput={({ currentTarget }) => change(currentTarget.value)} />
+    return (
+      <input
+        aria-label={label}
+        aria-invalid={isInvalid}
+        value={row.text}
+        onInput={({ currentTarget }) => change(currentTarget.value)}
+      />
+    )
   return (
-    <select aria-label={label} value={row.text} onChange={({ currentTarget }) => change(currentTarget.value)}>
+    <select
+      aria-label={label}
+      aria-invalid={isInvalid}
+      value={row.text}
+      onInput={({ currentTarget }) => change(currentTarget.value)}
+    >
       <Options values={values.map((value) => [value, value])} />
     </select>
   )

@@ -18,7 +18,7 @@ test('times and sizes are typed with units', () => {
 
 test('a validation error names the argument', () => {
   const rows = [{ id: 1, name: 'x-message-ttl', kind: 'duration', text: 'soon' } as const]
-  expect(argumentTable(rows)).toMatchObject({ ok: false, problem: expect.stringContaining('x-message-ttl') })
+  expect(argumentTable(rows)).toMatchObject({ ok: false, problem: { field: 'x-message-ttl' } })
   const twice = [1, 2].map((id) => ({ id, name: 'a', kind: 'text', text: '' }) as const)
   expect(argumentTable(twice)).toMatchObject({ ok: false })
 })

@@ -1,5 +1,6 @@
 /** Converts between typed argument values and API values, such as `5 min` and 300000. */
 
+import type { Problem } from '@warren/operations/types'
 import type { Table } from '../../state/api-types.ts'
 import { ExactNumber, exactText, parseExact } from '../../text/exact-json.ts'
 import { parseDuration } from '../../text/times.ts'
@@ -25,15 +26,15 @@ export interface ArgumentRow {
 
 export type ArgumentOutcome =
   | { readonly ok: true; readonly table: Readonly<Record<string, unknown>> }
-  | { readonly ok: false; readonly problem: string }
+  | { readonly ok: false; readonly problem: Problem }
 
 export function argumentTable(rows: readonly ArgumentRow[]): ArgumentOutcome {
   const table = new Map<string, unknown>()
   for (const { name, kind, text } of rows) {
-    if (name.trim() === '') return { ok: false, problem: 'Every argument needs a name.' }
-    if (table.has(name)) return { ok: false, problem: `“${name}” is set twice.` }
+    if (name.trim() === '') return { ok: false, problem: { field: name, text: 'Every argument needs a name.' } }
+    if (table.has(name)) return { ok: false, problem: { field: name, text: `“${name}” is set twice.` } }
     const value = argumentValue(kind, text)
-    if (value === undefined) return { ok: false, problem: `${name} must be ${WANTED[kind]}.` }
+    if (value === undefined) return { ok: false, problem: { field: name, text: `${name} must be ${WANTED[kind]}.` } }
     table.set(name, value)
   }
   return { ok: true, table: Object.fromEntries(table) }

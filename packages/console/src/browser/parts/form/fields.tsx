@@ -1,14 +1,17 @@
 /** Controlled form fields with a label and help text. */
 import type { ComponentChildren, JSX } from 'preact'
-import { useId } from 'preact/hooks'
+import { useId, useState } from 'preact/hooks'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { Options } from '../choice.tsx'
+import { FieldProblem, useFieldProblem } from './field-problems.tsx'
 
 interface FieldProps {
   readonly label: string
   /** The field's name in the HTTP API, shown beside the label. */
   readonly apiKey?: string | undefined
+  /** The name by which errors refer to the field. Default: `apiKey`. */
+  readonly field?: string
   readonly help?: ComponentChildren
 }
 
@@ -16,6 +19,8 @@ interface TextProps extends FieldProps {
   readonly value: string
   readonly onChange: (value: string) => void
   readonly isRequired?: boolean
+  /** For a number or a new name: `onChange` receives the text without the spaces around it. */
+  readonly isTrimmed?: boolean
   readonly isCode?: boolean
   readonly lines?: number
   readonly isSecret?: boolean
@@ -26,11 +31,20 @@ interface TextProps extends FieldProps {
 }
 
 export function TextField(props: TextProps): JSX.Element {
-  const { label, apiKey, help, value, onChange, lines, isCode, known } = props
+  const { label, apiKey, field = apiKey, help, value, lines, isCode, isTrimmed = false, known } = props
   const id = useId()
+  const problem = useFieldProblem(field)
+  // A space at the end stays on the screen, because another word may follow.
+  const [typed, setTyped] = useState(value)
+  const onChange = (text: string): void => {
+    setTyped(text)
+    props.onChange(isTrimmed ? text.trim() : text)
+  }
   const common = {
     id,
-    value,
+    value: isTrimmed && typed.trim() === value ? typed : value,
+    pattern: isTrimmed && props.isRequired === true ? '.*\\S.*' : undefined,
+    'aria-invalid': problem !== undefined,
     required: props.isRequired === true,
     spellcheck: false,
     autocomplete: props.isSecret === true ? ('new-password' as const) : ('off' as const),
@@ -57,6 +71,7 @@ export function TextField(props: TextProps): JSX.Element {
           ))}
         </datalist>
       )}
+      <FieldProblem text={problem} />
       <Help id={`${id}-help`} help={help} />
     </div>
   )
@@ -87,26 +102,31 @@ interface ChoiceProps<Value extends string> extends FieldProps {
 export function ChoiceField<Value extends string>({
   label,
   apiKey,
+  field = apiKey,
   help,
   value,
   values,
   onChange,
 }: ChoiceProps<Value>) {
   const id = useId()
+  const problem = useFieldProblem(field)
   return (
     <div class="field">
       <Label id={id} label={label} apiKey={apiKey} />
       <select
         id={id}
         value={value}
+        aria-invalid={problem !== undefined}
         aria-describedby={help === undefined ? undefined : `${id}-help`}
-        onChange={({ currentTarget }) => {
+        // The form clears its problems on this event, and that would restore the old value before `change`.
+        onInput={({ currentTarget }) => {
           const chosen = values.find(([one]) => one === currentTarget.value)
           if (chosen !== undefined) onChange(chosen[0])
         }}
       >
         <Options values={values} />
       </select>
+      <FieldProblem text={problem} />
       <Help id={`${id}-help`} help={help} />
     </div>
   )

@@ -1,9 +1,10 @@
 /** Forms and the side panel that they open in. */
 
+import type { Problem } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { address, changeQuery, watchPage } from '../../state/address-bar.ts'
-import { callApi, reasonOf } from '../../state/api.ts'
+import { callApi, problemsOf } from '../../state/api.ts'
 import { refreshAll } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
@@ -13,6 +14,7 @@ import { Icon } from '../icon.tsx'
 import { Name } from '../name.tsx'
 import { Notice } from '../notice.tsx'
 import { usePageVhost } from '../page-head.tsx'
+import { FormProblems } from './field-problems.tsx'
 
 export type Warning = Omit<Confirmation, 'steps' | 'onDone'>
 
@@ -23,7 +25,7 @@ interface FormProps {
   /** Sent after `request` has succeeded. */
   readonly next?: ApiRequest | undefined
   /** A validation error. The button stays enabled and shows the error when pressed. */
-  readonly problem?: string | undefined
+  readonly problem?: Problem | string | undefined
   /** The arguments of the equivalent `ctl` command, if there is one. */
   readonly ctl?: readonly string[] | undefined
   /** Further `ctl` commands. */
@@ -47,7 +49,7 @@ export function Form({
   onDone = closeForm,
   children,
 }: FormProps): JSX.Element {
-  const [error, setError] = useState('')
+  const { form, shown, error, setProblems } = useProblems()
   const [isBusy, setBusy] = useState(false)
   const vhost = usePageVhost()
   const run = async (): Promise<void> => {
@@ -60,10 +62,10 @@ export function Form({
     event.preventDefault()
     if (isBusy) return
     if (problem !== undefined) {
-      setError(problem)
+      setProblems([typeof problem === 'string' ? { text: problem } : problem])
       return
     }
-    setError('')
+    setProblems(NO_PROBLEMS)
     setBusy(true)
     try {
       const warning = await confirmation?.()
@@ -72,13 +74,13 @@ export function Form({
         refreshAll()
       } else confirmAction({ vhost, ...warning, steps: [{ name: action, run }] })
     } catch (failure) {
-      setError(reasonOf(failure))
+      setProblems(problemsOf(failure))
     }
     setBusy(false)
   }
   return (
-    <form class="form" onSubmit={(event) => void submit(event)} onInput={() => setError('')}>
-      {children}
+    <form ref={form} class="form" onSubmit={(event) => void submit(event)} onInput={() => setProblems(NO_PROBLEMS)}>
+      <FormProblems.Provider value={shown}>{children}</FormProblems.Provider>
       <Commands
         requests={next === undefined ? [request] : [request, next]}
         ctl={ctl === undefined ? nextCtl : [ctl, ...nextCtl]}
@@ -92,6 +94,19 @@ export function Form({
       </footer>
     </form>
   )
+}
+
+const NO_PROBLEMS: readonly Problem[] = []
+
+/** `error` has the problems that no field shows. */
+function useProblems() {
+  const form = useRef<HTMLFormElement>(null)
+  const [problems, setProblems] = useState(NO_PROBLEMS)
+  const [fields] = useState(() => new Set<string>())
+  // The field may have been scrolled out of view.
+  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus(), [problems])
+  const others = problems.filter(({ field }) => field === undefined || !fields.has(field))
+  return { form, shown: { problems, fields }, error: others.map(({ text }) => text).join(' '), setProblems }
 }
 
 /** The API's PUT also overwrites, so a form that adds an object checks the list at `path` for the name first. */

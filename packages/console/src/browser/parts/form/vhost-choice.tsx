@@ -45,5 +45,5 @@ export function VhostField({
   if (!hasVhosts.value) return null
   // The URL can name any vhost, and the field must show the value that will be sent.
   const values = [...new Set([...usableVhosts(access), vhost])].map((name) => [name, visibleText(name)] as const)
-  return <ChoiceField label="Virtual host" value={vhost} values={values} onChange={onChange} />
+  return <ChoiceField label="Virtual host" field="vhost" value={vhost} values={values} onChange={onChange} />
 }

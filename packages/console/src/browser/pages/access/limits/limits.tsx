@@ -213,11 +213,12 @@ function LimitForm(): JSX.Element {
       <Form
         action="Set limit"
         request={{ method: 'PUT', path: apiPath(`${kind}-limits`, name, chosen?.name ?? ''), body: { value } }}
-        problem={value === undefined ? `The maximum must be ${wanted}.` : undefined}
+        problem={value === undefined ? { field: 'value', text: `The maximum must be ${wanted}.` } : undefined}
       >
         <ChoiceField label="Scope" value={kind} values={KINDS} onChange={setKind} />
         <TextField
           label="Name"
+          field={kind}
           value={name}
           onChange={setName}
           known={kind === 'vhost' ? vhosts.value : users.map((user) => user.name)}
@@ -231,7 +232,7 @@ function LimitForm(): JSX.Element {
           values={known.map((one) => [one.name, one.title] as const)}
           onChange={setLimit}
         />
-        <TextField label="Maximum" help={wanted} value={text} onChange={setText} isRequired />
+        <TextField label="Maximum" field="value" help={wanted} value={text} onChange={setText} isRequired />
       </Form>
     </Panel>
   )

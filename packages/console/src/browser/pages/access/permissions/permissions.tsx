@@ -144,6 +144,7 @@ export function PermissionForm({
   const field = (id: 'configure' | 'write' | 'read', label: string, help: string): JSX.Element => (
     <TextField
       label={label}
+      field={id}
       help={help}
       isCode
       value={patterns[id]}

@@ -44,6 +44,8 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
             help="The old name remains as an alias. Policies match the new name, and you need all three permissions on it."
             value={draft.name}
             onChange={(text) => set({ name: text })}
+            field="name"
+            isTrimmed
             isRequired
           />
         ) : null}
@@ -155,6 +157,7 @@ function SpreadForm({ queue: { vhost, name } }: { readonly queue: Queue }): JSX.
             help="Messages without this header go to any consumer."
             value={header}
             onChange={setHeader}
+            isTrimmed
             isRequired
           />
         ) : null}

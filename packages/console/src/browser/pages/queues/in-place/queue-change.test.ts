@@ -17,11 +17,11 @@ test('only changed fields are sent, and removed arguments are null', () => {
 })
 
 test('incompatible settings and an unchanged form are errors', () => {
-  expect(change(queue, before, { ...before, type: 'quorum' }).problem).toContain('do not support x-max-priority')
-  expect(change({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem).toContain(
+  expect(change(queue, before, { ...before, type: 'quorum' }).problem?.text).toContain('do not support x-max-priority')
+  expect(change({ ...queue, durable: false }, before, { ...before, type: 'quorum', rows: [] }).problem?.text).toContain(
     'transient',
   )
-  expect(change(queue, before, before).problem).toBe('No changes to save.')
+  expect(change(queue, before, before).problem?.text).toBe('No changes to save.')
 })
 
 test('a limit below the queue length loses messages, unless overflow rejects publishes', () => {

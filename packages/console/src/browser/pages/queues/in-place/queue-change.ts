@@ -1,6 +1,6 @@
 /** Builds a queue change request. Only changed fields are sent, so that concurrent changes are preserved. */
 
-import type { Policy, Queue } from '@warren/operations/types'
+import type { Policy, Problem, Queue } from '@warren/operations/types'
 import { type ArgumentRow, argumentTable } from '../../../parts/form/argument-values.ts'
 import type { Table } from '../../../state/api-types.ts'
 import { bytesText, counted, isKnown } from '../../../text/amounts.ts'
@@ -18,7 +18,7 @@ export interface QueueChange {
   readonly body: { readonly name?: string; readonly type?: string; readonly arguments?: Table; readonly forget?: true }
   readonly ctl: readonly string[]
   /** A validation error that blocks submitting. */
-  readonly problem: string | undefined
+  readonly problem: Problem | undefined
   /** Describes the messages that the change would drop, immediately or when the queue expires. */
   readonly losses: readonly string[]
 }
@@ -51,7 +51,7 @@ export function queueChange(
     arguments: body.arguments && exactText(body.arguments),
     forget: draft.forgets,
   })
-  const nothing = Object.keys(body).length === 0 ? 'No changes to save.' : undefined
+  const nothing = Object.keys(body).length === 0 ? { text: 'No changes to save.' } : undefined
   const problem = changed.ok ? (conflictOf(queue, draft) ?? nothing) : changed.problem
   const rules = { ...queue.arguments, ...table }
   const isOther = body.name !== undefined || body.type !== undefined
@@ -79,16 +79,18 @@ function isSame(left: ArgumentRow, right: ArgumentRow): boolean {
 export function conflictOf(
   { durable, auto_delete }: Pick<Queue, 'durable' | 'auto_delete'>,
   { type, rows }: Pick<Draft, 'type' | 'rows'>,
-): string | undefined {
+): Problem | undefined {
   const has = (name: string): boolean => rows.some((row) => row.name === name)
   if (has('x-max-priority') && has('x-message-group-key'))
-    return 'A queue cannot have both priorities and message groups.'
+    return { field: 'x-message-group-key', text: 'A queue cannot have both priorities and message groups.' }
   if (has('x-dead-letter-routing-key') && !has('x-dead-letter-exchange'))
-    return 'A dead letter routing key requires a dead letter exchange.'
+    return { field: 'x-dead-letter-routing-key', text: 'A dead letter routing key requires a dead letter exchange.' }
   if (type !== 'quorum') return undefined
-  if (has('x-max-priority')) return 'Quorum queues do not support x-max-priority.'
-  if (durable === false) return 'A transient queue cannot become a quorum queue.'
-  return auto_delete === true ? 'An auto-delete queue cannot become a quorum queue.' : undefined
+  if (has('x-max-priority')) return { field: 'x-max-priority', text: 'Quorum queues do not support x-max-priority.' }
+  if (durable === false) return { field: 'x-queue-type', text: 'A transient queue cannot become a quorum queue.' }
+  return auto_delete === true
+    ? { field: 'x-queue-type', text: 'An auto-delete queue cannot become a quorum queue.' }
+    : undefined
 }
 
 /** As in the broker, the `overflow` of a policy from RabbitMQ overrides a quorum queue's `x-overflow`. */
