@@ -1,5 +1,4 @@
 // The steps of CI, by job.
-import { LAST_RELEASE } from '@warren/testkit/stored-data'
 import type { Step } from './step.ts'
 
 type Details = Partial<Step> & Pick<Step, 'seconds'>
@@ -113,7 +112,6 @@ function regressionSteps(firstSeed: number): JobStep[] {
       seconds: 120,
       cores: 1,
       when: 'always',
-      env: { WARREN_UPGRADE_FROM: LAST_RELEASE.commit },
     }),
   ]
 }

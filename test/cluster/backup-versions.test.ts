@@ -1,13 +1,13 @@
-// Backups travel in both directions between this checkout and version 0.2.0, the first that has backups.
+// Backups travel in both directions between this checkout and the previous release.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
-const COMMIT = commitOf('0.2.0')
+const COMMIT = LAST_RELEASE.commit
 const WAIT_MS = 90_000
 const TEST_MS = 300_000
 
@@ -36,12 +36,6 @@ test('each version restores the backups of the other', { timeout: TEST_MS }, asy
   await released.mustCtl('backup', file)
   expect(await current.mustCtl('list_backup', file)).toMatch(/events\tstream\t1\t.*orders\tclassic\t1\t/s)
   await current.mustCtl('restore', file, '--queue', 'orders', '--to-queue', 'copy')
-
-  // The released version would ignore the vhost, and restore everything.
-  const releasedNode = `${released.name}:${released.options.clusterPort}`
-  const ignored = await current.ctl('restore', file, '--vhost', '/', '-n', releasedNode)
-  expect(ignored).toMatchObject({ exitCode: 69, stderr: expect.stringContaining('Upgrade it first') })
-  expect((await current.ctl('backup', file, '-n', releasedNode)).stderr).not.toContain('Warning')
 
   await current.join(released)
   await current.mustCtl('restore', file, '--queue', 'events', '--to-queue', 'events-copy')

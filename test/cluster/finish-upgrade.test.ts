@@ -3,11 +3,12 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { LocalNode, localNodes, programFile, until } from '@warren/testkit/nodes'
-import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
-const COMMIT = commitOf('0.5.1')
+const COMMIT = LAST_RELEASE.commit
 const SCRIPT = join(import.meta.dirname, '../../deploy/helm/warren/scripts/finish-upgrade.sh')
 const WAIT_MS = 120_000
 
@@ -59,7 +60,7 @@ test.skipIf(!hasReleasedCommit(COMMIT))(
 
     await oldEast.stop()
     await start(east)
-    await job.prints('Waiting until both sites support: warren_0.6.0')
+    await job.prints(`Waiting until both sites support: ${FEATURE_FLAG_NAMES.at(-1)}`)
     expect((await finding()).facts.older_nodes).toEqual([west.name])
 
     await oldWest.stop()

@@ -1,24 +1,26 @@
-// This checkout and 0.3.0 take every role in each other's commits: the client's node, the coordinator and a participant.
+// This checkout and the previous release take every role in each other's commits: client's node, coordinator, participant.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
-const RELEASE_0_3 = commitOf('0.3.0')
+const COMMIT = LAST_RELEASE.commit
 const WAIT_MS = 90_000
 const TX_SELECT = (90 << 16) | 10
 const TX_COMMIT = (90 << 16) | 20
 
-test('commits between this version and 0.3.0 take effect once', { timeout: 300_000 }, async (context) => {
-  context.skip(!hasReleasedCommit(RELEASE_0_3), `this clone lacks the commit ${RELEASE_0_3}: run git fetch --unshallow`)
+test('commits between this version and the previous release take effect once', {
+  timeout: 300_000,
+}, async (context) => {
+  context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the commit ${COMMIT}: run git fetch --unshallow`)
   const folder = mkdtempSync(join(tmpdir(), 'warren-mixed-commits-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(RELEASE_0_3) })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(COMMIT) })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])

@@ -1,27 +1,24 @@
-// Operator actions are forwarded in both directions between this checkout and the released version.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+// Operator actions are forwarded in both directions between this checkout and the previous release.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { open } from '@warren/testkit/clients'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { extractRelease, FIRST_RELEASE, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
 const WAIT_MS = 90_000
 const TEST_MS = 300_000
-const TX_SELECT = (90 << 16) | 10
-const TX_COMMIT = (90 << 16) | 20
 
 test('each version runs the actions that the other forwards', { timeout: TEST_MS }, async (context) => {
   context.skip(
-    !hasReleasedCommit(),
-    `this clone lacks the released commit ${FIRST_RELEASE.commit}: run git fetch --unshallow`,
+    !hasReleasedCommit(LAST_RELEASE.commit),
+    `this clone lacks the released commit ${LAST_RELEASE.commit}: run git fetch --unshallow`,
   )
   const folder = mkdtempSync(join(tmpdir(), 'warren-mixed-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease() })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(LAST_RELEASE.commit) })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])
@@ -65,33 +62,5 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
     })
   }
 
-  // Until `atomic_commits` is enabled, a transaction across nodes sends nothing that the released version lacks.
-  for (const { uri } of [current, released]) {
-    const connection = await open(uri)
-    const channel = await connection.createChannel()
-    const call = (method: number) => Reflect.get(channel, 'rpc').call(channel, method, {}, method + 1)
-    const queues = ['on-current', 'on-released']
-    for (const queue of queues) await channel.purgeQueue(queue)
-    await call(TX_SELECT)
-    for (const queue of queues) channel.sendToQueue(queue, Buffer.from('committed'), { persistent: true })
-    await call(TX_COMMIT)
-    for (const queue of queues) expect((await channel.checkQueue(queue)).messageCount).toBe(1)
-    await connection.close()
-  }
-
-  for (const words of [
-    ['pause_queue', 'on-released'],
-    ['move_queue', 'on-current', released.options.name],
-  ])
-    expect((await current.ctl(...words)).stderr).toContain('queue_maintenance')
   await current.mustCtl('rebalance', 'all', '--repair')
-
-  // A backup is refused through either node. The second command is this checkout's ctl against the released node.
-  const file = join(folder, 'refused.backup')
-  const throughReleased = new LocalNode(nodeNumber(nodes, 1).options)
-  expect(await Promise.all([current.ctl('backup', file), throughReleased.ctl('backup', file)])).toMatchObject([
-    { exitCode: 69, stderr: expect.stringContaining("the feature flag 'online_backup' is not enabled") },
-    { exitCode: 69, stderr: expect.stringContaining('the node runs a version without backup') },
-  ])
-  expect(readdirSync(folder).filter((name) => name.startsWith('refused'))).toEqual([])
 })

@@ -106,21 +106,18 @@ async function expectAllConfirmed(node: LocalNode): Promise<void> {
   await channel.close()
 }
 
-test('an upgraded successor reuses no index, and the flag reserves the used ranges', {
+test('an upgraded cluster reuses no index, and reserves the used ranges', {
   timeout: TEST_MS,
 }, async (context) => {
   context.skip(!hasReleasedCommit(RELEASE), `this clone lacks the released commit ${RELEASE}`)
   const { current } = await crashedAfterOverflow()
   const [first, ...others] = current
-  await startAll(others)
+  await startAll(current)
   await confirmOrders(others[0])
-  await startAll([first])
   await awaitInSync(first)
   await expectAllConfirmed(first)
-  expect(logsOf(others)).toContain('needs more message indexes')
 
-  await first.mustCtl('enable_feature_flag', 'all')
-  await expect.poll(() => logsOf(others), WAIT).toContain('queue reserved more message indexes')
+  await expect.poll(() => logsOf(current), WAIT).toContain('queue reserved more message indexes')
   await first.mustCtl('move_queue', 'orders', first.name)
   await expect.poll(async () => (await factsOf(first))?.leader, WAIT).toBe(first.name)
   const channel = await channelTo(first)
@@ -137,7 +134,8 @@ test('an upgraded mirror replaces the messages whose indexes the release has reu
   const { released, current } = await crashedAfterOverflow()
   await startAll(released.slice(1))
   await confirmOrders(released[1])
-  await startAll([current[0]])
+  await Promise.all(released.map((node) => node.kill()))
+  await startAll(current)
   await awaitInSync(current[0])
   await expectAllConfirmed(current[0])
 

@@ -64,19 +64,18 @@ test('existing quorum queues keep their order, and new ones have strict prioriti
     for (const queue of ['old', 'new']) await two.mustCtl('delete_queue', queue)
   }
 
-  // In a mixed cluster, neither the priorities nor the size apply, and the released node reads every message.
-  await start(released, two, three)
-  await two.join(released)
-  await three.join(released)
-  await fill(two, 'old')
-  expect((await queueFacts(released, 'old', 'members'))?.members).toHaveLength(3)
+  await start(released)
+  await fill(released, 'old')
   expect(await take(released, 'old')).toBe(TWO)
-  await fill(two, 'old')
+  await fill(released, 'old')
   await released.mustCtl('export_definitions', file('released.json'))
 
   await released.kill()
-  await start(one)
-  await one.mustCtl('enable_feature_flag', 'all')
+  await start(one, two, three)
+  for (const node of [two, three]) {
+    await node.join(one)
+    await one.mustCtl('add_member', 'old', node.name)
+  }
   await fill(one, 'new')
   await two.mustCtl('export_definitions', file('current.json'))
   await two.mustCtl('backup', file('backup'))

@@ -1,4 +1,4 @@
-// A cluster of 0.5.1 stops at Raft index 2^32. This version starts on its data, without a feature flag (decision 0081).
+// A cluster of 0.5.1 stops at Raft index 2^32. This version starts on its data (decision 0081).
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -85,8 +85,6 @@ test('a cluster of 0.5.1 that has stopped at Raft index 2^32 starts again with i
   await expectMessages(nodes[1], 'old', ['before'])
   await publish(nodes[2], 'old', 'after')
   await publish(nodes[2], 'new', 'after')
-  const flags = JSON.parse(await nodes[0].mustCtl('list_feature_flags', '--formatter', 'json'))
-  expect(flags).toContainEqual({ name: 'warren_0.6.0', state: 'disabled' })
 
   await Promise.all(nodes.map((node) => node.kill()))
   await start(...nodes)

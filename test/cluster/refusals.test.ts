@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { freePort, LocalNode, localNodes, nodeNumber } from '@warren/testkit/nodes'
-import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 
@@ -80,14 +80,14 @@ describe('two nodes', () => {
   })
 })
 
-test('nacks cross between this version and 0.6.1, and the list warns of the older node', {
+test('nacks cross between this version and the previous release, with their cause', {
   timeout: 300_000,
 }, async (context) => {
   context.skip(!hasReleasedCommit(), 'this clone lacks the released commits: run git fetch --unshallow')
   const folder = mkdtempSync(join(tmpdir(), 'warren-refusals-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
   const nodes = await localNodes(2, folder)
-  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(commitOf('0.6.1')) })
+  const released = new LocalNode({ ...nodeNumber(nodes, 1).options, programs: extractRelease(LAST_RELEASE.commit) })
   const current = nodeNumber(nodes, 2)
   onTestFinished(async () => {
     await Promise.all([released.kill(), current.kill()])
@@ -100,7 +100,6 @@ test('nacks cross between this version and 0.6.1, and the list warns of the olde
   await (await nack(released, current, 'on-released')).close()
   await (await nack(current, released, 'on-current')).close()
 
-  const { stdout, stderr } = await current.ctl('-s', 'list_refusals', 'outcome', 'cause')
-  expect(stdout).toBe('nacked\tunreported\n')
-  expect(stderr).toContain(released.name)
+  const listed = await current.mustCtl('-s', 'list_refusals', 'outcome', 'cause', 'queue')
+  expect(listed.trim().split('\n').sort()).toEqual(['nacked\tmaxLength\ton-current', 'nacked\tmaxLength\ton-released'])
 })

@@ -1,22 +1,19 @@
-// Upgrades a cluster of the released version to this checkout, node by node, with the commands of the manual.
+// Upgrades a cluster of the previous release to this checkout, node by node, with the commands of the manual.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { VERSION } from '@warren/config'
+import { PREVIOUS_RELEASE } from '@warren/model'
 import { withChannel } from '@warren/testkit/embedded'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
-import { extractRelease, FIRST_RELEASE, hasReleasedCommit, RELEASES } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE, RELEASES } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
-import mqtt from 'mqtt'
-import { connect as connectStream } from 'rabbitmq-stream-js-client'
-import rhea from 'rhea'
 import { expect, onTestFinished, test } from 'vitest'
 import { StompSocket } from '../conformance/protocols/stomp-socket.ts'
 import { storeMqttState } from './mqtt-state.ts'
 import { BACKLOGS, Load, TYPES, upgradeCommands, WAIT_MS } from './rolling-load.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
-const STREAM = { 'x-queue-type': 'stream' }
-const TRANSACTIONAL = { 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' }
 const TEST_MS = 900_000
 
 /** Changes metadata and dead-letters a message between two nodes, which may run different versions. */
@@ -34,55 +31,13 @@ async function deadLetter(name: string, first: LocalNode, second: LocalNode): Pr
   })
 }
 
-const LOGIN = { username: 'guest', password: 'guest' }
-/** The features that 0.1.0 lacks, with the text of their refusal until the feature flags are enabled. */
-const NEW_FEATURES: readonly (readonly [refusal: RegExp, use: (node: LocalNode) => Promise<unknown>])[] = [
-  [/feature flag 'streams'/, (node) => declare(node, (channel) => channel.assertQueue('log', { arguments: STREAM }))],
-  [/feature flag 'streams'/, (node) => node.mustCtl('add_super_stream', 'parts')],
-  [
-    /feature flag 'transactional_exchange'/,
-    (node) => declare(node, (channel) => channel.assertExchange('tx', 'x-transactional', { arguments: TRANSACTIONAL })),
-  ],
-  [
-    /code 17/, // Precondition failed.
-    async (node) => {
-      const client = await connectStream({ hostname: '127.0.0.1', port: node.port('stream'), vhost: '/', ...LOGIN })
-      await client.createStream({ stream: 'native' }).finally(() => client.close())
-    },
-  ],
-  [
-    /Server unavailable/,
-    async (node) => {
-      const options = { protocolVersion: 5, reconnectPeriod: 0, ...LOGIN } as const
-      await (await mqtt.connectAsync(`mqtt://127.0.0.1:${node.port('mqtt')}`, options)).endAsync()
-    },
-  ],
-  [
-    /feature flag 'protocol_extensions'/,
-    async ({ options }) => {
-      const connection = rhea
-        .create_container()
-        .connect({ host: '127.0.0.1', port: options.amqpPort, reconnect: false, ...LOGIN })
-      connection
-        .on('disconnected', () => undefined)
-        .create_session()
-        .begin()
-      await new Promise((opened, refused) => {
-        connection
-          .on('session_open', opened)
-          .on('connection_error', () => refused(new Error(connection.error.description)))
-      }).finally(() => connection.close())
-    },
-  ],
-]
-
 async function declare(node: LocalNode, declaration: (channel: ConfirmChannel) => Promise<unknown>): Promise<void> {
   const connection = (await connect(node.uri)).on('error', () => undefined)
   const channel = (await connection.createConfirmChannel()).on('error', () => undefined)
   await declaration(channel).finally(() => connection.close().catch(() => undefined))
 }
 
-/** STOMP needs no feature flag, so it must work with a queue and the operator commands of the released version. */
+/** STOMP must work with a queue and the operator commands of the released version. */
 async function useStomp(upgraded: LocalNode, released: LocalNode): Promise<void> {
   await declare(released, (channel) => channel.assertQueue('stomp'))
   const client = await StompSocket.open(upgraded.port('stomp'), { login: 'guest', passcode: 'guest' })
@@ -104,8 +59,7 @@ test('the Kubernetes manifest waits for the same queues as the manual before it 
   expect(steps(readFileSync(join(ROOT, 'deploy/kubernetes/warren.yaml'), 'utf8'))).toEqual(expected)
 })
 
-/** CI selects the last release for every commit, and runs the others in rotation. */
-const COMMITS = process.env['WARREN_UPGRADE_FROM']?.split(',') ?? RELEASES.map(({ commit }) => commit)
+const { commit: COMMIT } = LAST_RELEASE
 
 test('every release in the changelog is in the list from which the upgrade tests start', () => {
   const page = readFileSync(join(ROOT, 'packages/docs/changelog.md'), 'utf8')
@@ -115,134 +69,114 @@ test('every release in the changelog is in the list from which the upgrade tests
   expect(listed.reverse()).toEqual(RELEASES.map(({ version }) => version))
 })
 
-test.for(COMMITS)(
-  'a rolling upgrade from %s nacks and loses nothing',
-  { timeout: TEST_MS },
-  async (commit, context) => {
-    context.skip(
-      !hasReleasedCommit(commit),
-      `this clone lacks the released commit ${commit}: run git fetch --unshallow`,
-    )
-    const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
-    writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-    const programs = extractRelease(commit)
-    const hasMqtt = commit !== FIRST_RELEASE.commit
-    const upgraded = await localNodes(3, folder, ['--zone', 'a'], ['mqtt', 'stomp', 'stream'])
-    const nodes = upgraded.map(
-      ({ options }) =>
-        new LocalNode({ ...options, ports: hasMqtt ? { mqtt: options.ports.mqtt } : {}, flags: [], programs }),
-    )
-    const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
-    onTestFinished(async () => {
-      await Promise.all(nodes.map((each) => each.kill()))
-      rmSync(folder, { recursive: true, force: true })
-    })
-    for (const each of nodes) each.start()
-    await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
-    for (const each of nodes.slice(1)) await each.join(node(1))
-    await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
-    for (const number of [1, 2, 3])
-      await withChannel({ url: node(number).uri }, async (channel) => {
-        for (const [type, settings] of Object.entries(TYPES))
-          for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
-      })
+test('the previous release is the last one before this version, without its patch number', () => {
+  const minorOf = (version: string): string => version.split('.', 2).join('.')
+  const previous = RELEASES.findLast(({ version }) => minorOf(version) !== minorOf(VERSION))
+  expect(PREVIOUS_RELEASE, 'see "Releasing" in contributing.md').toBe(`${minorOf(previous.version)}.0`)
+})
 
-    const checkMqttState = hasMqtt ? await storeMqttState(node) : undefined
-    const load = new Load()
-    for (const number of [1, 2, 3])
-      await load.during(node(number + 1), async () => {
-        await load.progress()
-        for (const line of upgradeCommands()) {
-          const { options } = node(number)
-          if (line.startsWith('ctl '))
-            await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
-          else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
-          else if (line.startsWith('systemctl start')) {
-            await load.progress()
-            nodes[number - 1] = nodeNumber(upgraded, number)
-            node(number).start()
-          }
-        }
-        await deadLetter(`forward.${number}`, node(number), node(number + 1))
-        await deadLetter(`backward.${number}`, node(number + 1), node(number))
-        if (number > 1) return
-        if (commit === FIRST_RELEASE.commit)
-          for (const [refusal, use] of NEW_FEATURES) await expect(use(node(1))).rejects.toThrow(refusal)
-        await useStomp(node(1), node(2))
-      })
-    await load.during(node(1), async () => {
-      await node(1).mustCtl('enable_feature_flag', 'all')
-      for (const [, use] of NEW_FEATURES) await use(node(1))
+test('a rolling upgrade from the previous release nacks and loses nothing', { timeout: TEST_MS }, async (context) => {
+  context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the released commit ${COMMIT}: run git fetch --unshallow`)
+  const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
+  writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+  const programs = extractRelease(COMMIT)
+  const upgraded = await localNodes(3, folder, undefined, ['mqtt', 'stomp', 'stream'])
+  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, programs }))
+  const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
+  onTestFinished(async () => {
+    await Promise.all(nodes.map((each) => each.kill()))
+    rmSync(folder, { recursive: true, force: true })
+  })
+  for (const each of nodes) each.start()
+  await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
+  for (const each of nodes.slice(1)) await each.join(node(1))
+  await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
+  for (const number of [1, 2, 3])
+    await withChannel({ url: node(number).uri }, async (channel) => {
+      for (const [type, settings] of Object.entries(TYPES))
+        for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
+    })
+
+  const checkMqttState = await storeMqttState(node)
+  const load = new Load()
+  for (const number of [1, 2, 3])
+    await load.during(node(number + 1), async () => {
       await load.progress()
-    })
-
-    await checkMqttState?.()
-    expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
-    // The zones waited for their feature flag, and need no further restart.
-    const zone = `Zone: a, status: critical, nodes: ${nodes.map(({ name }) => name).join(', ')}`
-    await until(
-      'all nodes have their zone',
-      async () => (await node(2).mustCtl('cluster_status')).includes(zone),
-      WAIT_MS,
-    )
-    await withChannel({ url: node(3).uri }, async (channel) => {
-      for (const queue of BACKLOGS) {
-        const { messageCount } = await channel.checkQueue(queue)
-        const stored: string[] = []
-        await channel.consume(queue, (message) => stored.push(String(message?.content)), { noAck: true })
-        await until(`${queue} is read`, () => stored.length === messageCount, WAIT_MS)
-        expect(stored).toEqual(load.confirmed.get(queue))
-      }
-    })
-  },
-)
-
-test.for(COMMITS)(
-  'a node can return to release %s until the feature flags are enabled',
-  {
-    timeout: TEST_MS,
-  },
-  async (commit, context) => {
-    context.skip(!hasReleasedCommit(commit), `this clone lacks the released commit ${commit}`)
-    const folder = mkdtempSync(join(tmpdir(), 'warren-downgrade-'))
-    writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
-    const { options } = nodeNumber(await localNodes(1, folder), 1)
-    const released = new LocalNode({ ...options, programs: extractRelease(commit) })
-    const current = new LocalNode({ ...options, flags: ['--zone', 'a', '--machine', 'm'] })
-    onTestFinished(async () => {
-      await Promise.all([released.kill(), current.kill()])
-      rmSync(folder, { recursive: true, force: true })
-    })
-    const bodies = (round: number): string[] => [`small ${round}`, `large ${round}`.padEnd(2 ** 21)]
-    for (const [round, node] of [released, current, released].entries()) {
-      node.start()
-      await node.ready(WAIT_MS)
-      await withChannel({ url: node.uri }, async (channel) => {
-        for (const [queue, settings] of Object.entries(TYPES)) {
-          const { messageCount } = await channel.assertQueue(queue, { arguments: settings })
-          expect(messageCount).toBe(round === 0 ? 0 : 2)
-          for (const body of round === 0 ? [] : bodies(round - 1))
-            expect((await channel.get(queue, { noAck: true })).content.toString() === body).toBe(true)
-          for (const body of bodies(round)) channel.sendToQueue(queue, Buffer.from(body), { persistent: true })
+      for (const line of upgradeCommands()) {
+        const { options } = node(number)
+        if (line.startsWith('ctl '))
+          await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
+        else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
+        else if (line.startsWith('systemctl start')) {
+          await load.progress()
+          nodes[number - 1] = nodeNumber(upgraded, number)
+          node(number).start()
         }
-        await channel.waitForConfirms()
-      })
-      expect(await node.stop()).toBe(0)
-    }
+      }
+      await deadLetter(`forward.${number}`, node(number), node(number + 1))
+      await deadLetter(`backward.${number}`, node(number + 1), node(number))
+      if (number === 1) await useStomp(node(1), node(2))
+    })
+  await load.during(node(1), async () => {
+    await node(1).mustCtl('enable_feature_flag', 'all')
+    await load.progress()
+  })
 
-    current.start()
-    await current.ready(WAIT_MS)
-    const hasNewFlags = (await current.mustCtl('list_feature_flags')).includes('disabled')
-    await current.mustCtl('enable_feature_flag', 'all')
-    expect(await current.stop()).toBe(0)
-    released.start()
-    if (!hasNewFlags) {
-      await released.ready(WAIT_MS)
-      return
+  await checkMqttState()
+  expect(await node(2).mustCtl('list_feature_flags')).not.toContain('disabled')
+  await withChannel({ url: node(3).uri }, async (channel) => {
+    for (const queue of BACKLOGS) {
+      const { messageCount } = await channel.checkQueue(queue)
+      const stored: string[] = []
+      await channel.consume(queue, (message) => stored.push(String(message?.content)), { noAck: true })
+      await until(`${queue} is read`, () => stored.length === messageCount, WAIT_MS)
+      expect(stored).toEqual(load.confirmed.get(queue))
     }
+  })
+})
 
-    expect(await released.exited()).not.toBe(0)
-    // The release notices the unknown flag in its log, or when it announces itself.
-    expect(released.logTail()).toMatch(/feature flag|featureFlagsMissing/)
-  },
-)
+test('a node can return to the previous release until the feature flags are enabled', {
+  timeout: TEST_MS,
+}, async (context) => {
+  context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the released commit ${COMMIT}`)
+  const folder = mkdtempSync(join(tmpdir(), 'warren-downgrade-'))
+  writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+  const { options } = nodeNumber(await localNodes(1, folder), 1)
+  const released = new LocalNode({ ...options, programs: extractRelease(COMMIT) })
+  const current = new LocalNode({ ...options, flags: ['--zone', 'a', '--machine', 'm'] })
+  onTestFinished(async () => {
+    await Promise.all([released.kill(), current.kill()])
+    rmSync(folder, { recursive: true, force: true })
+  })
+  const bodies = (round: number): string[] => [`small ${round}`, `large ${round}`.padEnd(2 ** 21)]
+  for (const [round, node] of [released, current, released].entries()) {
+    node.start()
+    await node.ready(WAIT_MS)
+    await withChannel({ url: node.uri }, async (channel) => {
+      for (const [queue, settings] of Object.entries(TYPES)) {
+        const { messageCount } = await channel.assertQueue(queue, { arguments: settings })
+        expect(messageCount).toBe(round === 0 ? 0 : 2)
+        for (const body of round === 0 ? [] : bodies(round - 1))
+          expect((await channel.get(queue, { noAck: true })).content.toString() === body).toBe(true)
+        for (const body of bodies(round)) channel.sendToQueue(queue, Buffer.from(body), { persistent: true })
+      }
+      await channel.waitForConfirms()
+    })
+    expect(await node.stop()).toBe(0)
+  }
+
+  current.start()
+  await current.ready(WAIT_MS)
+  const hasNewFlags = (await current.mustCtl('list_feature_flags')).includes('disabled')
+  await current.mustCtl('enable_feature_flag', 'all')
+  expect(await current.stop()).toBe(0)
+  released.start()
+  if (!hasNewFlags) {
+    await released.ready(WAIT_MS)
+    return
+  }
+
+  expect(await released.exited()).not.toBe(0)
+  // The release notices the unknown flag in its log, or when it announces itself.
+  expect(released.logTail()).toMatch(/feature flag|featureFlagsMissing/)
+})

@@ -1,13 +1,13 @@
-// Upgrades a standby site of 0.4.0 that has kept messages, node by node, and then its primary site.
+// Upgrades a standby site of the previous release that has kept messages, node by node, and then its primary site.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LocalNode, localNodes, until } from '@warren/testkit/nodes'
-import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
+import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
 import { connect } from 'amqplib'
 import { expect, onTestFinished, test } from 'vitest'
 
-const COMMIT = commitOf('0.4.0')
+const COMMIT = LAST_RELEASE.commit
 const QUORUM = { 'x-queue-type': 'quorum' }
 /** The second node of the old site leads `second`, and its first node the others. */
 const TYPES = {
@@ -101,7 +101,7 @@ async function loseEast([first, second, west]) {
 }
 
 test.skipIf(!hasReleasedCommit(COMMIT))(
-  'a standby site and the kept messages of 0.4.0 are upgraded intact',
+  'a standby site and the kept messages of the previous release are upgraded intact',
   { timeout: 600_000 },
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'warren-standby-upgrade-'))
@@ -142,7 +142,7 @@ test.skipIf(!hasReleasedCommit(COMMIT))(
     await until('all copies are deleted', () => savedFiles([first, second]).length === 0, WAIT_MS)
     expect(await west.mustCtl('list_kept_messages'), 'an empty list').toMatch(/\nvhost\tqueue\t.*reason\n?$/)
 
-    // The messages are read from the replicas that 0.4.0 began.
+    // The messages are read from the replicas that the previous release began.
     await publish(west, 'last')
     await caughtUp(west)
     await west.kill()

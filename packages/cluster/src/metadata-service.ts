@@ -57,6 +57,7 @@ import { type ForgetError, forgetMember } from './membership/membership-client.t
 import { MembershipCoordinator } from './membership/membership-coordinator.ts'
 import { OwnLabels } from './membership/own-labels.ts'
 import { type DeclaredDown, OwnStanding } from './membership/own-standing.ts'
+import { RequiredFlags } from './membership/required-flags.ts'
 import { type StartRefusal, StartUp } from './membership/start-up.ts'
 import { IsolationDetector } from './partition/isolation-detector.ts'
 import { PartitionMonitor } from './partition/partition-monitor.ts'
@@ -97,6 +98,7 @@ export class MetadataService implements MetadataAccess {
   readonly #isolation: IsolationDetector
   readonly #ticker: Ticker
   readonly majority: IntactMajority
+  readonly requiredFlags: RequiredFlags
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNotifier: PartitionNotifier
   #startUp: StartUp | undefined = undefined
@@ -150,6 +152,7 @@ export class MetadataService implements MetadataAccess {
     this.#health = new HealthWatch(this.#host, { ...options, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
     this.majority = new IntactMajority(this.#host, (by) => this.#partitionNotifier.superseded(by))
+    this.requiredFlags = new RequiredFlags(this.#host)
     this.#labels = new OwnLabels(this.#host)
     this.#rebuilder = new ReplicaRebuilder(this, options.rebuild ?? {}, log)
     this.#membershipCheck = new MembershipCheck(this.#host, () => this.#standing.declareDown('removed'))
@@ -274,7 +277,7 @@ export class MetadataService implements MetadataAccess {
     const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
     this.#standby.isMerging = this.#options.hasLostHistory === true
     const how = { newContacts: newContactsOf(recovery, contacts), timeoutMs, needsLeader }
-    this.#startUp = new StartUp(this.#host, how, (started) => {
+    this.#startUp = new StartUp(this.#host, this.requiredFlags, how, (started) => {
       this.#startUp = undefined
       if (started.ok) {
         this.#standing.caughtUp()

@@ -12,7 +12,13 @@ import {
 } from './apply/access/user.ts'
 import { decideBind, decideChangeBindings, decideUnbind } from './apply/binding.ts'
 import { decideChangeQueue } from './apply/change-queue.ts'
-import { decideBootstrap, decideEnableFeatureFlag, decideSetClusterName, decideStartLineage } from './apply/cluster.ts'
+import {
+  decideBootstrap,
+  decideEnableAllFeatureFlags,
+  decideEnableFeatureFlag,
+  decideSetClusterName,
+  decideStartLineage,
+} from './apply/cluster.ts'
 import { decideDeclareExchange, decideDeleteExchange } from './apply/exchange.ts'
 import {
   decideAddMember,
@@ -129,6 +135,7 @@ const DECIDERS: Deciders = {
   setParameter: decideSetParameter,
   clearParameter: decideClearParameter,
   enableFeatureFlag: decideEnableFeatureFlag,
+  enableAllFeatureFlags: decideEnableAllFeatureFlags,
   mergeDefinition: (state, command) => decideMergeDefinition(state, command, decide),
   settleDefinitions: decideSettleDefinitions,
   standbyUp: decideStandbyUp,

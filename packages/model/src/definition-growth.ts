@@ -139,6 +139,7 @@ const ESTIMATES: Estimates = {
   moveQueue: null,
   setQueuePaused: null,
   enableFeatureFlag: null,
+  enableAllFeatureFlags: null,
   settleDefinitions: null,
 }
 

@@ -15,11 +15,12 @@ import {
 import type { Log } from '@warren/kernel'
 import { Cookie } from './auth/cookie.ts'
 import type { Purpose } from './auth/handshake.ts'
-import { NOT_RUNNING_TEXT, type NodeDialOptions } from './connect/dial.ts'
+import { type CheckRelease, NOT_RUNNING_TEXT, type NodeDialOptions } from './connect/dial.ts'
 import { DialQueue } from './connect/dial-queue.ts'
 import { HostLookups } from './connect/host-lookups.ts'
 import { type OpenedStream, PeerListener } from './connect/peer-listener.ts'
 import { dialCheckOf, processProbe } from './connect/process-probe.ts'
+import { ReleaseCheck, type Releases } from './connect/release-check.ts'
 import type { ControlHandler } from './control/control-handler.ts'
 import { ControlService } from './control/control-service.ts'
 import { GrpcControlLanes } from './lanes/grpc-control-lanes.ts'
@@ -42,6 +43,8 @@ interface PeerEndpointOptions {
   readonly keepaliveMs?: number
   /** See `PeerIdentity`. */
   readonly patterns?: string | undefined
+  /** Without them, the peers' releases are not checked. */
+  readonly releases?: Releases
   /** The process id of the first node of this node's group. Default: a new one. */
   readonly process?: string | undefined
   /** Called each time that a peer refuses this process. */
@@ -53,6 +56,7 @@ interface Processes {
   readonly own: string
   readonly guard: ProcessGuard
   readonly probe: ProbeProcess
+  readonly releases: Pick<ReleaseCheck, 'checkMember'> | undefined
 }
 
 export class PeerEndpoint {
@@ -76,15 +80,19 @@ export class PeerEndpoint {
       process,
       clusterPort: endpoint?.port ?? port,
       ...(patterns && { patterns }),
+      ...(options.releases && { release: options.releases.own }),
     })
     const patternCheck = new PatternCheck(patterns, log)
     const queue = new DialQueue()
     const lookups = new HostLookups()
-    const probe = processProbe(() => ({ cookie, tls, self: identity(), lookups }))
+    const probeOptions = () => ({ cookie, tls, self: identity(), lookups })
+    const probe = processProbe(probeOptions)
+    const releases = options.releases && new ReleaseCheck(options.releases, probeOptions)
+    const checkRelease: CheckRelease | undefined = releases?.check.bind(releases)
     const guard: ProcessGuard = guardOf({ log, probe, self: identity }, () => [controlLanes, dataLanes])
     const check = dialCheckOf(guard, onDuplicate)
     const isSupervised = (peer: PeerIdentity['id']): boolean => controlLanes.listener?.isSupervised?.(peer) === true
-    const shared = { cookie, tls, isSupervised, ...(keepaliveMs && { keepaliveMs }) }
+    const shared = { cookie, tls, isSupervised, checkRelease, ...(keepaliveMs && { keepaliveMs }) }
     const dialOptions = (): NodeDialOptions => ({ ...shared, self: identity(), queue, lookups, check })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({
@@ -99,7 +107,12 @@ export class PeerEndpoint {
     }
     const refusal = (purpose: Purpose) => refusalOf(purpose, controlLanes, dataLanes)
     const listener = await PeerListener.open({ ...shared, host, port, identity, log, refusal, guard, onOpen })
-    endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity, { own: process, guard, probe })
+    endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity, {
+      own: process,
+      guard,
+      probe,
+      releases,
+    })
     return endpoint
   }
 

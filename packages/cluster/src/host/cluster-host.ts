@@ -1,7 +1,7 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
-import { DEFAULT_SITE, type MemberRecord, type NodeIncarnation } from '@warren/model'
+import { DEFAULT_SITE, type MemberRecord, missingRequiredFlags, type NodeIncarnation } from '@warren/model'
 import { logHistoryOf } from '../consensus/log-history.ts'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
@@ -125,6 +125,9 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
 function majorityView({ replica, watch, self, ...parts }: HostParts) {
   const runs = (node: NodeId): boolean =>
     node === self.id || (replica.metadata.member(node)?.running === true && !watch.detector.isSuspected(node))
+  // Such a node votes, but cannot announce its start before the absent members are removed (REQUIRED-2).
+  const awaitsFlags = (node: NodeId): boolean =>
+    watch.isReachable(node) && missingRequiredFlags(replica.metadata.featureFlags).length > 0
   const isStoreBehind = (node: NodeId): boolean =>
     parts.isDiskFull(node) || (node === self.id ? replica.node : watch.vitals(node))?.isWriteBehind === true
   return {
@@ -133,6 +136,7 @@ function majorityView({ replica, watch, self, ...parts }: HostParts) {
     storeProgress: () => replica.storeProgress,
     /** Whether the node is running, as far as this node can tell. */
     runs,
+    awaitsFlags,
     /** SUPERVISED-1. The first node of this node's group has stalled. It has the only vote, and stays the leader. */
     isVoterStalled: (): boolean =>
       replica.node.configuration.voters.some((id) => watch.detector.isStalled(id as NodeId)),

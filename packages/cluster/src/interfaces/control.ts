@@ -31,6 +31,8 @@ export interface PeerIdentity {
   readonly process?: string
   /** The inter-node port. Absent from an older release. */
   readonly clusterPort?: number
+  /** The version of Warren. Absent from ctl and from 0.7.0. */
+  readonly release?: string
 }
 
 /** A peer has refused this process, because another one has its node id (DUPLICATE-1), or may have it (DUPLICATE-2). */

@@ -241,7 +241,9 @@ export class MembershipCoordinator {
         return this.#reply<LeaveAnswer>(answer, { kind: 'refused', refusal: { kind: 'running', node: running } })
       // The node to remove is stopped, for a reset too. Without a running majority, the quorum depends on a voter that
       // is still starting, so the removal waits for that voter and must not make it a learner.
-      if (!hasQuorumWithout(node.configuration, id, this.#host.staysWithout(id))) return 'again'
+      const stays = this.#host.staysWithout(id)
+      const votes = (voter: NodeId): boolean => stays(voter) || this.#host.awaitsFlags(voter)
+      if (!hasQuorumWithout(node.configuration, id, votes)) return 'again'
       const [next = id] = leavers
       const isAppended = this.#host.proposeConfiguration(
         { kind: 'remove', peer: next },

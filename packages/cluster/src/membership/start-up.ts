@@ -16,6 +16,7 @@ import type { Answer, Peer } from '../interfaces/control.ts'
 import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import type { Superseded } from '../protocol/partition-messages.ts'
 import { nonMemberQuestion } from '../protocol/request-type.ts'
+import type { RequiredFlags } from './required-flags.ts'
 
 export type StartRefusal =
   /** `remote` reports that this node is not a member of its cluster. The node must be reset and join again. */
@@ -44,6 +45,7 @@ interface StartUpOptions {
 
 export class StartUp {
   readonly #host: ClusterHost
+  readonly #requiredFlags: RequiredFlags
   readonly #done: (started: Result<undefined, StartRefusal>) => void
   readonly #options: StartUpOptions
   readonly #deadline: Timer
@@ -60,8 +62,14 @@ export class StartUp {
   #isCaughtUp = false
   #isOver = false
 
-  constructor(host: ClusterHost, options: StartUpOptions, done: (started: Result<undefined, StartRefusal>) => void) {
+  constructor(
+    host: ClusterHost,
+    requiredFlags: RequiredFlags,
+    options: StartUpOptions,
+    done: (started: Result<undefined, StartRefusal>) => void,
+  ) {
     this.#host = host
+    this.#requiredFlags = requiredFlags
     this.#options = options
     this.#done = done
     this.#deadline = host.timers.after(options.timeoutMs, () => {
@@ -154,7 +162,10 @@ export class StartUp {
 
     const startsAlone = isStandby(self.id) && !this.#options.needsLeader && isWhole() && !isReplaying()
     const isAnswered = [...this.#unanswered].every(isStandby)
-    if ((this.#isCaughtUp || startsAlone) && isAnswered && !this.#mayBeOutranked()) this.#finish(ok(undefined))
+    if (!(this.#isCaughtUp || startsAlone) || !isAnswered || this.#mayBeOutranked() || this.#isOver) return
+
+    if (this.#requiredFlags.ensureEnabled()) this.#finish(ok(undefined))
+    else this.#deadline.cancel() // The deadline is for a majority, whereas the flags may need an operator.
   }
 
   /** PROMOTE-1, PROMOTE-7. A standby member serves no client, so it need not wait. */

@@ -1,6 +1,12 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
-import type { Bootstrap, EnableFeatureFlag, SetClusterName, StartLineage } from '../schema/command.ts'
+import type {
+  Bootstrap,
+  EnableAllFeatureFlags,
+  EnableFeatureFlag,
+  SetClusterName,
+  StartLineage,
+} from '../schema/command.ts'
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
@@ -41,16 +47,33 @@ export function decideEnableFeatureFlag(state: MetadataState, command: EnableFea
     if (!member.featureFlags.includes(name))
       return refuse({ kind: 'featureFlagUnsupported', flag: name, node: member.name })
   }
+  return change((target) => enable(target, name))
+}
+
+/** A member that has joined since the proposal may run the previous release. */
+export function decideEnableAllFeatureFlags(state: MetadataState, { names, nodes }: EnableAllFeatureFlags): Decision {
+  const disabled = names.filter((name) => !state.featureFlags.has(name))
+  const [flag] = disabled
+  if (flag === undefined) return keep()
+  for (const { id, name, firstNode } of state.members.values()) {
+    if (firstNode === undefined && !nodes.includes(id))
+      return refuse({ kind: 'featureFlagUnsupported', flag, node: name })
+  }
   return change((target) => {
-    target.enableFeatureFlag(name)
-    if (name === flagFor('matchesLikeRabbitmq4')) matchPoliciesAgain(target)
-    if (name === flagFor('appliesTargetGroupSize')) applyTargetGroupSizes(target)
-    if (name !== flagFor('ordersSuccessors')) return
-    for (const queue of state.queuesNotAlone()) {
-      const known = partedBefore(state, queue)
-      if (known !== queue) target.replaceQueue(known)
-    }
+    for (const name of disabled) enable(target, name)
   })
+}
+
+function enable(target: Change, name: string): void {
+  const { state } = target
+  target.enableFeatureFlag(name)
+  if (name === flagFor('matchesLikeRabbitmq4')) matchPoliciesAgain(target)
+  if (name === flagFor('appliesTargetGroupSize')) applyTargetGroupSizes(target)
+  if (name !== flagFor('ordersSuccessors')) return
+  for (const queue of state.queuesNotAlone()) {
+    const known = partedBefore(state, queue)
+    if (known !== queue) target.replaceQueue(known)
+  }
 }
 
 /**

@@ -248,6 +248,10 @@ const READERS: Readers = {
     const { component, vhost, name } = readParameter(embedded<'Parameter'>(command.clearParameter))
     return { kind: 'clearParameter', component, vhost, name }
   },
+  enableAllFeatureFlags(command) {
+    const { names, nodes } = embedded<'EnableAllFeatureFlags'>(command.enableAllFeatureFlags)
+    return { kind: 'enableAllFeatureFlags', names, nodes: nodes as NodeId[] }
+  },
   enableFeatureFlag(command) {
     return { kind: 'enableFeatureFlag', name: embedded<'EnableFeatureFlag'>(command.enableFeatureFlag).name }
   },

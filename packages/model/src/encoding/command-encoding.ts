@@ -71,6 +71,7 @@ const WRITERS: Writers = {
   setParameter: (command) => ({ setParameter: command }),
   clearParameter: (command) => ({ clearParameter: command }),
   enableFeatureFlag: (command) => ({ enableFeatureFlag: command }),
+  enableAllFeatureFlags: ({ names, nodes }) => ({ enableAllFeatureFlags: { names: [...names], nodes: [...nodes] } }),
   mergeDefinition({ command, seen, isRecreated, side }) {
     return { mergeDefinition: { command: writeCommand(command), seen: [...seen], isRecreated, side: [...side] } }
   },

@@ -128,6 +128,7 @@ const operatorCommands: fc.Arbitrary<Command>[] = [
     (featureFlags): Command => ({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', ...featureFlags }),
   ),
   fc.constantFrom('one', 'two').map((name): Command => ({ kind: 'enableFeatureFlag', name })),
+  fc.array(nodes).map((ids): Command => ({ kind: 'enableAllFeatureFlags', names: ['one', 'two'], nodes: ids })),
   fc.record({ kind: fc.constant('addVhost' as const), name: vhosts, description: fc.string(), tags }),
   fc.record({ kind: fc.constant('deleteVhost' as const), name: vhosts }),
   fc.record({ kind: fc.constant('addUser' as const), name: users, passwordHash: fc.string(), tags }),

@@ -252,6 +252,16 @@ export interface SetMemberRole {
 }
 
 /** Irreversible. From then on, every member may receive the flag's commands. */
+/**
+ * Finishes an upgrade by a full stop (REQUIRED-2). The members' records list the flags of their previous release, so the
+ * command names the `nodes` that support these.
+ */
+export interface EnableAllFeatureFlags {
+  readonly kind: 'enableAllFeatureFlags'
+  readonly names: readonly string[]
+  readonly nodes: readonly NodeId[]
+}
+
 export interface EnableFeatureFlag {
   readonly kind: 'enableFeatureFlag'
   readonly name: string
@@ -442,6 +452,7 @@ export type Command =
   | SetParameter
   | ClearParameter
   | EnableFeatureFlag
+  | EnableAllFeatureFlags
   | MergeDefinition
   | SettleDefinitions
   | SiteCommand

@@ -384,6 +384,16 @@ export const FEATURE_FLAGS: readonly FeatureFlag[] = [
 
 export const FEATURE_FLAG_NAMES: readonly string[] = FEATURE_FLAGS.map(({ name }) => name)
 
+/** The oldest release that can be in one cluster with this one. The release procedure moves it. */
+export const PREVIOUS_RELEASE = '0.7.0'
+
+/** The flags of `PREVIOUS_RELEASE`. No node serves while one of them is disabled (REQUIRED-1). */
+export const REQUIRED_FLAG_NAMES: readonly string[] = FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_8.name)
+
+export function missingRequiredFlags(enabled: ReadonlySet<string>): readonly string[] {
+  return REQUIRED_FLAG_NAMES.filter((name) => !enabled.has(name))
+}
+
 const FLAG_OF_COMMAND: ReadonlyMap<Command['kind'], string> = new Map(
   FEATURE_FLAGS.flatMap(({ name, commands }) => commands.map((command) => [command, name] as const)),
 )

@@ -63,6 +63,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   beginSwitchover: 'refused',
 
   bootstrap: 'transient',
+  enableAllFeatureFlags: 'transient', // All members are on one side when it is proposed.
   finishRebalance: 'transient',
   reportLogLoss: 'transient',
   restoreStream: 'transient',

@@ -109,6 +109,7 @@ const LIMITS: Limits = {
   moveQueue: null,
   setQueuePaused: null,
   enableFeatureFlag: null,
+  enableAllFeatureFlags: null,
   settleDefinitions: null,
 }
 

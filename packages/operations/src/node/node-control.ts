@@ -297,6 +297,10 @@ export interface AppControl {
   purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>>
 }
 
+/** The part of the application that removes members. */
+export type MembershipControl = Pick<AppControl, 'metadata' | 'barrier' | 'forgetMember'> &
+  Partial<Pick<AppControl, 'standby'>>
+
 /** The process. Calls may be concurrent; the node serialises changes of its state. */
 export interface NodeControl {
   readonly name: NodeName
@@ -316,6 +320,8 @@ export interface NodeControl {
   readonly groupProblem?: string | undefined
   /** Undefined unless `appState` is `running` or `paused`. */
   app(): AppControl | undefined
+  /** Defined while the start waits for other members, in order to enable the required feature flags. */
+  upgrading?(): MembershipControl | undefined
 
   /** Idempotent; resolves when the listeners accept. */
   startApp(): Promise<Result<void, StartRefusal>>

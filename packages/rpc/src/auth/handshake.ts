@@ -32,7 +32,7 @@ export type HandshakeError =
   | { readonly kind: 'malformed'; readonly text: string }
 
 const COOKIE_MISMATCH_TEXT = 'cookie mismatch'
-export const SAME_VERSION_TEXT =
+const SAME_VERSION_TEXT =
   'they cannot be in one cluster. Stop all nodes, then start all of them with the same version of Warren; their data stays'
 const NONCE_BYTES = 32
 export const STREAM_ID_BYTES = 16
@@ -51,7 +51,8 @@ interface DialerOptions {
 }
 
 type DialerStep =
-  | { readonly kind: 'send'; readonly message: Buffer }
+  /** `claimed` is not verified yet. */
+  | { readonly kind: 'send'; readonly message: Buffer; readonly claimed: PeerIdentity }
   | { readonly kind: 'open'; readonly peer: PeerIdentity }
   | DuplicateRefusal
 
@@ -97,7 +98,7 @@ export class DialerHandshake {
     }
     this.#challenge = { bytes: Buffer.from(message), peer } // On a data lane, `message` is valid only during this call.
     const hmac = cookie.prove('dialer', this.hello, message)
-    return ok({ kind: 'send', message: encode({ proof: { hmac } }) })
+    return ok({ kind: 'send', message: encode({ proof: { hmac } }), claimed: peer })
   }
 }
 
@@ -196,9 +197,10 @@ function versionText({ protocolVersion }: Versions): string {
 }
 
 function identityOf(identity: warren.peer.Identity.$Shape | null | undefined): PeerIdentity {
-  const { id, name, incarnation, patterns, process, clusterPort } = identity ?? {}
+  const { id, name, incarnation, patterns, process, clusterPort, release } = identity ?? {}
   const who = { id: (id ?? '') as NodeId, name: (name ?? '') as NodeName, incarnation: incarnation ?? 0 }
-  return { ...who, ...(patterns && { patterns }), ...(process && { process }), ...(clusterPort ? { clusterPort } : {}) }
+  const software = { ...(patterns && { patterns }), ...(release && { release }) }
+  return { ...who, ...software, ...(process && { process }), ...(clusterPort ? { clusterPort } : {}) }
 }
 
 function encode(handshake: warren.peer.Handshake.$Properties): Buffer {

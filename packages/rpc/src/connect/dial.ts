@@ -4,7 +4,7 @@ import type { LookupFunction } from 'node:net'
 import type { DuplicateRefusal, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
-import { DialerHandshake, type HandshakeError, type Purpose, SAME_VERSION_TEXT, streamId } from '../auth/handshake.ts'
+import { DialerHandshake, type HandshakeError, type Purpose, streamId } from '../auth/handshake.ts'
 import type { ByteStream, StreamEnd } from '../streams/byte-stream.ts'
 import type { CallOptions } from '../streams/call-stream.ts'
 import { LaneStream } from '../streams/lane-stream.ts'
@@ -44,10 +44,20 @@ export interface DialCheck {
   onFailed(error: DialError, expectedId: NodeId | undefined): void
 }
 
+/** `noAnswer`: the peer's release is not known yet. */
+export type ReleaseRefusal = { readonly kind: 'versionMismatch' | 'noAnswer'; readonly text: string }
+
+/** Decides whether the peer's release may be in this cluster. `done` may be called inside the call. */
+export type CheckRelease = (
+  peer: PeerIdentity,
+  target: Pick<DialOptions, 'address' | 'tlsHost'> | undefined,
+  done: (refusal: ReleaseRefusal | undefined) => void,
+) => void
+
 /** The options that all dials of one node share. */
 export type NodeDialOptions = Pick<
   DialOptions,
-  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'isSupervised' | 'queue' | 'lookups' | 'check'
+  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'isSupervised' | 'queue' | 'lookups' | 'check' | 'checkRelease'
 >
 
 export interface DialOptions {
@@ -75,6 +85,7 @@ export interface DialOptions {
   /** Opens the stream with grpc-js. Without it, the stream is a lane. */
   readonly openCall?: (options: CallOptions) => ByteStream
   readonly check?: DialCheck
+  readonly checkRelease?: CheckRelease | undefined
   /** Called when the TCP connection of a lane is established. */
   readonly onConnect?: () => void
   readonly listener: DialedListener
@@ -142,6 +153,16 @@ function dialNow(given: DialOptions): Dialing {
     })
   }
 
+  // The release is checked before the proof, so that a refused peer never takes the stream for open (VERSIONS-1).
+  const prove = (claimed: PeerIdentity, proof: Buffer): void => {
+    const checked = (refusal: ReleaseRefusal | undefined): void => {
+      if (refusal !== undefined) fail(refusal)
+      else if (!isOver) stream.send(proof)
+    }
+    if (options.checkRelease === undefined) checked(undefined)
+    else options.checkRelease(claimed, options, checked)
+  }
+
   const stream = open(options, lookups && lookup)
   if (timer === undefined) awaitAnswer() // No lookup is under way.
   stream.listener = {
@@ -149,7 +170,7 @@ function dialNow(given: DialOptions): Dialing {
       if (isOver) return
       const step = handshake.step(message)
       if (!step.ok) return fail(step.error)
-      if (step.value.kind === 'send') return stream.send(step.value.message)
+      if (step.value.kind === 'send') return prove(step.value.claimed, step.value.message)
       if (step.value.kind === 'duplicate') return fail(step.value)
       const { peer } = step.value
       if (!isExpected(peer.name, options.address))
@@ -196,7 +217,7 @@ function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {
     case status.UNAUTHENTICATED:
       return { kind: 'cookieMismatch', text }
     case status.FAILED_PRECONDITION:
-      return { kind: 'versionMismatch', text: withAdvice(text) }
+      return { kind: 'versionMismatch', text }
     case status.NOT_FOUND:
       return { kind: 'wrongNode', text }
     case status.UNIMPLEMENTED:
@@ -214,11 +235,6 @@ function causeInGrpcText(text: string): 'notRunning' | 'refused' | 'unknownHost'
   if (text === NOT_RUNNING_TEXT) return 'notRunning'
   if (text.includes('ECONNREFUSED')) return 'refused'
   return /name resolution failed|ENOTFOUND|EAI_AGAIN/i.test(text) ? 'unknownHost' : 'noAnswer'
-}
-
-/** Older versions report only their protocol version, without the advice. */
-function withAdvice(text: string): string {
-  return text.includes(SAME_VERSION_TEXT) ? text : `${text}: ${SAME_VERSION_TEXT}`
 }
 
 /** The gRPC status for a failed handshake. `dialErrorOf` is the inverse. */

@@ -21,7 +21,7 @@ import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { ENDED_HANDSHAKE_TEXT, NO_TLS_TEXT, UNWANTED_TLS_TEXT } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import { ConnectionGate } from './connection-gate.ts'
-import { keepaliveOf, statusOf } from './dial.ts'
+import { type CheckRelease, keepaliveOf, statusOf } from './dial.ts'
 import { GrpcServer } from './grpc-server.ts'
 
 export interface OpenedStream {
@@ -46,6 +46,7 @@ interface PeerListenerOptions {
   readonly refusal: (purpose: Purpose) => string | undefined
   /** Decides about each authenticated stream, except those of ctl. */
   readonly guard: Pick<ProcessGuard, 'admit' | 'probedBy'>
+  readonly checkRelease?: CheckRelease | undefined
   /** Applies to peers only; see `keepaliveOf`. */
   readonly keepaliveMs?: number | undefined
   /** As in `ControlListener`. */
@@ -72,7 +73,7 @@ export class PeerListener {
   readonly #gate = new ConnectionGate({ unprovenMax: UNPROVEN_MAX, unprovenMs: HANDSHAKE_MS })
   #unprovenStreams = 0
   /**
-   * Peers that were refused for a wrong cookie and have not authenticated since. Each change is logged, not each retry.
+   * Peers that were refused for their cookie or release, and have opened no stream since. Each change is logged, not each retry.
    */
   readonly #rejected = new Set<string>()
   /** When a failed TLS handshake was last logged, by address and reason. */
@@ -189,7 +190,6 @@ export class PeerListener {
     const { keepaliveMs, isSupervised } = this.#options
     const intervalMs = purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
     stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
-    this.#rejected.delete(peer.name)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
     if (purpose === 'ctl') this.#options.guard.probedBy({ peer, source })
     if (purpose === 'ctl' || this.#options.refusal(purpose) !== undefined) {
@@ -205,7 +205,18 @@ export class PeerListener {
       },
     }
     const caller = { peer, source, isWaiting: () => isWaiting }
-    this.#options.guard.admit(caller, (duplicate) => this.#respond(stream, opened, duplicate))
+    const { guard, checkRelease } = this.#options
+    guard.admit(caller, (duplicate) => {
+      if (duplicate !== undefined || checkRelease === undefined) return this.#respond(stream, opened, duplicate)
+      checkRelease(peer, undefined, (refusal) => {
+        if (!isWaiting) return
+        // A single request is no lane. Its sender may be about to join, and have no address in the name service yet.
+        if (refusal === undefined || (refusal.kind === 'noAnswer' && purpose === 'ask'))
+          this.#respond(stream, opened, undefined)
+        else if (refusal.kind === 'noAnswer') stream.abort(status.ABORTED, refusal.text)
+        else this.#reject(stream, { kind: refusal.kind, text: refusal.text }, peer.name)
+      })
+    })
   }
 
   #respond(
@@ -215,7 +226,7 @@ export class PeerListener {
   ): void {
     const { peer, purpose, id, message } = opened
     if (duplicate !== undefined) {
-      // An older release would take any welcome for an acceptance. It logs the text of the status, and dials again.
+      // A peer that names no process is too old to read the refusal, and would take any welcome for an acceptance.
       if (peer.process !== undefined) stream.send(withRefusal(message, duplicate))
       stream.abort(status.ABORTED, duplicate.text)
       return
@@ -225,6 +236,7 @@ export class PeerListener {
       stream.abort(status.UNAVAILABLE, refusal) // Sent instead of the welcome, so the stream never opens.
       return
     }
+    if (purpose !== 'ctl') this.#rejected.delete(peer.name)
     stream.send(message)
     this.#options.onOpen({ stream, peer, purpose, id })
   }

@@ -58,6 +58,8 @@ export interface Identity {
   }
   /** The id in the headers of the message log, if the node was detached. All checksums of the log depend on it. */
   readonly messageLogId?: NodeId
+  /** The release whose feature flags were all enabled when the node last started (VERSIONS-2). */
+  readonly upgradedTo?: string
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */

@@ -313,7 +313,8 @@ async function startMetadata(
   options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
   const logLater = (): Timer =>
     timers.after(WAITING_LOG_MS, () => {
-      log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
+      const awaitsFlags = service.requiredFlags.awaited !== undefined && service.leaderId !== undefined
+      if (!awaitsFlags) log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
       waiting = logLater()
     })
   let waiting = logLater()
@@ -347,7 +348,7 @@ async function startMetadata(
 
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */
 export function awaited(service: MetadataService | undefined, contacts: readonly Peer[]): string | undefined {
-  if (service === undefined || service.status().leader !== undefined) return undefined
+  if (service === undefined || service.status().leader !== undefined) return service?.requiredFlags.awaited
   const { quorumAdvice } = service.status()
   return `${WAITING_TEXT} (${memberStates(service, contacts).join(', ')})${quorumAdvice === undefined ? '' : `: ${quorumAdvice}`}`
 }

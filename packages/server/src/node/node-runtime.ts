@@ -21,6 +21,7 @@ import type {
   JoinOutcome,
   JoinRefusal,
   ListenerSnapshot,
+  MembershipControl,
   NodeControl,
   NodeSnapshot,
   ResetRefusal,
@@ -56,9 +57,10 @@ import { savedOnDisk } from '../lifecycle/removal/saved-on-disk.ts'
 import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type InterNode, localMember } from '../membership/identity.ts'
+import { checkMemberReleases, recordUpgrade } from '../membership/member-releases.ts'
 import { joinWithRetries, membershipPorts } from '../membership/membership-ports.ts'
 import { discoverPeers } from '../membership/peer-discovery.ts'
-import { awaitedBy, RunningApp } from '../operator/app-control.ts'
+import { awaitedBy, membershipControl, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
 import { definitionsHash } from './definitions-hash.ts'
@@ -204,6 +206,11 @@ export class NodeRuntime implements NodeControl {
     return this.#runner.state.kind === 'running' ? this.#runner.state.control : undefined
   }
 
+  upgrading(): MembershipControl | undefined {
+    const { service } = this.#runner
+    return service?.requiredFlags.awaited === undefined ? undefined : membershipControl(service)
+  }
+
   startApp(): Promise<Result<void, StartRefusal>> {
     return this.#runner.start()
   }
@@ -340,6 +347,12 @@ export class NodeRuntime implements NodeControl {
     this.#ramMetadata = undefined
     const checked = await this.#copy.check()
     if (!checked.ok) return checked
+    const { releases } = this.#options.interNode.processes
+    // The first node of a group has checked for the others.
+    if (releases !== undefined && this.#options.firstNode === undefined) {
+      const compatible = await checkMemberReleases(this.#identity.now, (member) => releases.checkMember(member))
+      if (!compatible.ok) return compatible
+    }
     const formed = await (this.#options.firstNode?.join(this.#membership, state.stopAsked.signal) ??
       this.#discovery.prepare(state))
     if (!formed.ok) return formed
@@ -382,6 +395,7 @@ export class NodeRuntime implements NodeControl {
     const { log, firstNode, additionalNodes } = this.#options
     if (state.service !== undefined) await completeDetach(state.service, this.#identity, log)
     if (firstNode !== undefined) return this.#serveInGroup(control, firstNode, state)
+    await recordUpgrade(this.#identity)
     state.waitsFor = 'the additional nodes to start'
     await additionalNodes?.start(control, state.stopAsked.signal) // NODE-GROUP-2
     state.waitsFor = 'the definitions to load'

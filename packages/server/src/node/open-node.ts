@@ -5,11 +5,12 @@
 
 import type { NoteLogin } from '@warren/auth'
 import type { DuplicateRefusal } from '@warren/cluster'
-import { type Config, describeConfig, PATTERN_LIBRARY } from '@warren/config'
+import { type Config, describeConfig, PATTERN_LIBRARY, VERSION } from '@warren/config'
 import { ControlCommands } from '@warren/control'
 import { type Disk, errorMessage, type Log, type NodeName, nodeHost, present, type Result } from '@warren/kernel'
 import { needsAdministrator, SETUP_PATH, SetupLink } from '@warren/management'
 import { MigrationSupervisor } from '@warren/migration'
+import { PREVIOUS_RELEASE } from '@warren/model'
 import type { ListenerSnapshot, NodeControl, StartRefusal } from '@warren/operations'
 import { CertificateReloader, type LogControl, type LoopMonitor, type NodeNames, openWhenFree } from '@warren/platform'
 import {
@@ -217,8 +218,9 @@ async function openEndpoint(
     const keepaliveMs = (config.netTicktimeSeconds * 1000) / 2
     const onDuplicate = (refusal: DuplicateRefusal) => parts.runtime?.refusedAsCopy(refusal)
     const self = { identity: { id, name, incarnation }, process, onDuplicate }
+    const software = { patterns: PATTERN_LIBRARY, releases: { own: VERSION, oldest: PREVIOUS_RELEASE } }
     return await openWhenFree(place, () =>
-      PeerEndpoint.open({ ...place, patterns: PATTERN_LIBRARY, cookie, tls, controlHandler, ...self, keepaliveMs }),
+      PeerEndpoint.open({ ...place, ...software, cookie, tls, controlHandler, ...self, keepaliveMs }),
     )
   } catch (error) {
     const reason = errorMessage(error)

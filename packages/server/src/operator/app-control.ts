@@ -18,6 +18,7 @@ import {
   askPeer,
   type ForgetError,
   jsonPayload,
+  type MetadataService,
   type Peer,
   type RequestType,
   type Unavailable,
@@ -33,6 +34,7 @@ import {
   LastSizes,
   type LeaderQueueState,
   type LeaderStatistics,
+  type MembershipControl,
   type NodeTotals,
   type NodeView,
   type ScrapedFacts,
@@ -420,6 +422,17 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
     return ok(undefined)
   } catch (error) {
     return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+  }
+}
+
+/** For a node whose start waits for the required feature flags. */
+export function membershipControl(service: MetadataService): MembershipControl {
+  return {
+    get metadata() {
+      return service.current
+    },
+    barrier: () => new Promise((resolve) => service.barrier((error) => resolve(error ? fail(error) : ok(undefined)))),
+    forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve)),
   }
 }
 

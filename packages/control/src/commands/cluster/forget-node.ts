@@ -7,20 +7,16 @@ import {
   deletionCause,
   incompleteText,
   lastCopyRefusal,
+  type MembershipControl,
   removalLosses,
   standbyWarnings,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import {
-  type AppContext,
-  type CommandContext,
-  CommandRefusal,
-  DONE,
-  exactArguments,
-  flagOption,
-} from '../../adapter/command.ts'
+import { type CommandContext, CommandRefusal, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
 import { type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../adapter/failures.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
+
+type RemovalContext = CommandContext & { readonly app: MembershipControl }
 
 interface Removal extends RemovalPreview {
   readonly member: MemberRecord
@@ -32,7 +28,8 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
   const isDryRun = flagOption(request, 'dry-run')
   const [text = ''] = exactArguments(request, isDryRun ? 2 : 1)
   const name = withoutPort(text)
-  const app = node.app()
+  // With --offline, a node that waits for an upgrade is forced to start, as when it waits for a majority.
+  const app = node.app() ?? (flagOption(request, 'offline') ? undefined : node.upgrading?.())
   if (isDryRun) return app === undefined ? wrongState('running') : dryRun({ ...context, app }, name)
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
@@ -61,7 +58,7 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
 }
 
 /** The member may still be running, so that an operator can ask before stopping it. */
-async function dryRun(context: AppContext, nodeName: string): Promise<ControlReply> {
+async function dryRun(context: RemovalContext, nodeName: string): Promise<ControlReply> {
   const { app, emitRow } = context
   const { member, deleted, deletedExchanges, incomplete } = await announce(context, nodeName)
   if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
@@ -80,7 +77,7 @@ async function dryRun(context: AppContext, nodeName: string): Promise<ControlRep
 }
 
 /** Reports the cost of the standby site's lag before anything changes. Throws the refusal of RESORT-7. */
-async function announce({ app, request, emitRow }: AppContext, name: string): Promise<Removal> {
+async function announce({ app, request, emitRow }: RemovalContext, name: string): Promise<Removal> {
   await app.barrier() // The member may have joined through another node a moment ago.
   const member = [...app.metadata.allMembers()].find((one) => one.name === name)
   if (member === undefined) throw new CommandRefusal(notClusterNode())
@@ -89,13 +86,13 @@ async function announce({ app, request, emitRow }: AppContext, name: string): Pr
   const refusal = flagOption(request, 'force') ? undefined : lastCopyRefusal(app.metadata, losses)
   if (refusal !== undefined) throw new CommandRefusal(refused(refusal))
 
-  const lag = losses.restored.length === 0 ? undefined : app.standby.status().lag
+  const lag = losses.restored.length === 0 ? undefined : app.standby?.status().lag
   for (const warning of standbyWarnings(app.metadata, losses, lag?.confirmedBeforeMs)) emitRow({ warning })
   return { ...losses, member }
 }
 
 /** A stopped node cannot report whether it has such messages. */
-function mayHaveKeptMessages(app: AppContext['app'], member: MemberRecord): boolean {
+function mayHaveKeptMessages(app: MembershipControl, member: MemberRecord): boolean {
   return member.isStandby && app.metadata.sites.promotions > 0
 }
 
