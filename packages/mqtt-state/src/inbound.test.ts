@@ -1,13 +1,5 @@
-import {
-  contentBitsOffset,
-  contentRoutingKey,
-  MqttContent,
-  PUBLISH_MANDATORY,
-  readContentHeaders,
-  readPublishId,
-  tableToPlain,
-} from '@warren/codec'
-import { EXPIRY_MS_MAX, MQTT_EXACT_ROUTING, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { contentBitsOffset, contentRoutingKey, MqttContent, PUBLISH_MANDATORY, readPublishId } from '@warren/codec'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, mqttContent, SPACE } from '../test-support/fake-node.ts'
 import { Inbound } from './inbound.ts'
@@ -276,15 +268,6 @@ describe('a QoS 2 message', () => {
     const ids = contents.map((content) => readPublishId(content, content.length))
     const expected = { 'old:9': 0, 'me:1': 1, 'old:10': 0, 'me:2': 1, 'me:3': 1, 'me:4': 2 }
     expect(ids).toEqual(Object.entries(expected).map(([id, floor]) => ({ id, floor, ttlMs: 3_660_000 })))
-  })
-
-  test('has its id in a header until the feature flag is enabled', () => {
-    const { node, publish, written, contents } = open({ incoming: [], expirySeconds: Number.POSITIVE_INFINITY })
-    node.flags.delete(MQTT_EXACT_ROUTING.name)
-    publish('t', 7, QOS2)
-    written()
-    const headers = tableToPlain(readContentHeaders(contents[0], 0).value)
-    expect(headers).toEqual({ 'x-deduplication-header': 'me:1', 'x-cache-ttl': EXPIRY_MS_MAX })
   })
 
   test('of a persistent session ends the connection if it is rejected, and is forgotten if it is refused', () => {

@@ -16,13 +16,11 @@ import {
   EXTENSION_MQTT,
   extensionKind,
   PUBLISH_MANDATORY,
-  plainToTable,
   withMqttPublishId,
 } from '@warren/codec'
-import { EXPIRY_MS_MAX, hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { EXPIRY_MS_MAX, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { type ChannelSink, type ConfirmSink, copyContent, PLAIN_PUBLISH, type SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
-import { withHeaders } from './cluster/node-publisher.ts'
 import type { SessionStore } from './cluster/session-store.ts'
 import type { SessionState } from './leader/session-notes.ts'
 import type { PublishOutcome } from './rules/contract.ts'
@@ -258,14 +256,11 @@ export class Inbound implements ChannelSink, ConfirmSink {
     return true
   }
 
-  /** Older versions know only the public header, which consumers of other protocols receive too. */
   #withId(content: Buffer, { id, serial }: Exchange): Buffer {
-    const { broker, expirySeconds } = this.#client
+    const { expirySeconds } = this.#client
     const ttlMs = Math.min(1000 * expirySeconds + ID_MARGIN_MS, EXPIRY_MS_MAX)
     const [floor = 0] = serial === 0 ? [] : this.#repeatable
-    return hasCapability(broker.metadata.current.featureFlags, 'routesMqttExactly')
-      ? withMqttPublishId(content, { id, floor, ttlMs })
-      : withHeaders(content, plainToTable({ 'x-deduplication-header': id, 'x-cache-ttl': ttlMs }))
+    return withMqttPublishId(content, { id, floor, ttlMs })
   }
 
   #answer(packetId: number, outcome: PublishOutcome | SessionError): void {
@@ -398,7 +393,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     return false
   }
 
-  /** The storage limit that the message probably exceeds. Without `warren_0.4.0`, a remote store names no limit. */
+  /** The storage limit that the message probably exceeds. */
   #exceededQuota({ content }: Publish): string | undefined {
     const { broker, space } = this.#client
     const { lengthLimits } = broker.directory

@@ -1,5 +1,4 @@
 import { readMqttOrigin } from '@warren/codec'
-import { MQTT_LONG_TOPICS } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import {
   attempt,
@@ -11,7 +10,6 @@ import {
   subscription,
 } from '../test-support/fake-connection.ts'
 import { FakeNode, mqttContent } from '../test-support/fake-node.ts'
-import { retainedMessage } from '../test-support/fake-retained-queue.ts'
 import { expirySecondsOf } from './cluster/durable-queues.ts'
 import { MqttService } from './mqtt-service.ts'
 import { sharedQueueName } from './rules/names.ts'
@@ -288,28 +286,6 @@ describe('a close', () => {
     client.close(false, 90)
     node.settle()
     expect(node.proposals).toEqual([])
-  })
-})
-
-describe('without the feature flag for long topics', () => {
-  const long = retainedMessage('x'.repeat(256)).source
-
-  test('a will with a long topic refuses the connection', () => {
-    const { node, take } = attempt({ will: { ...WILL, content: long } })
-    node.flags.delete(MQTT_LONG_TOPICS.name)
-
-    expect(take()).toEqual(['ended longTopic'])
-  })
-
-  test('only a publish with a long topic ends the connection', () => {
-    const { node, client, routed, take } = connect()
-    node.flags.delete(MQTT_LONG_TOPICS.name)
-
-    publish(client, mqttContent('short'))
-    publish(client, long)
-
-    expect(routed).toHaveLength(1)
-    expect(take()).toEqual(['ended longTopic'])
   })
 })
 

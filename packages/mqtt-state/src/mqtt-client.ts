@@ -1,8 +1,8 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 
-import { hasLongMqttTopic, withMqttOrigin } from '@warren/codec'
+import { withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
-import { flagFor, hasCapability, type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { type Backpressure, type BrokerContext, interceptIncoming, whenAll } from '@warren/session'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
@@ -183,7 +183,6 @@ export class MqttClient implements MqttSession, ClientContext {
         const error = refusal ?? (will && this.#willRefusal(will))
         this.mayStoreSession = mayStore
         if (error !== undefined) this.end(error)
-        if (will !== undefined) this.#checkTopic(will.content, will.content.length)
         if (!this.isOpen) return
         if (cleanStart) takeOver()
         else permittedSubscriptions(this, takeOver)
@@ -193,7 +192,6 @@ export class MqttClient implements MqttSession, ClientContext {
   }
 
   publish(source: Buffer, start: number, end: number, packetId: number): void {
-    this.#checkTopic(source, end)
     if (!this.isOpen) return
     this.#inbound ??= this.#createInbound()
     const stamped = this.#stamp(source, start, end)
@@ -343,12 +341,6 @@ export class MqttClient implements MqttSession, ClientContext {
     if (this.namesOriginUntilMs === 0) return interceptIncoming(broker, this, source, start, end)
     const content = withMqttOrigin(source, start, end, { clientId, connectedMs, isWill: false })
     return interceptIncoming(broker, this, content, 0, content.length) ?? content
-  }
-
-  /** Hot path. */
-  #checkTopic(source: Buffer, end: number): void {
-    if (hasLongMqttTopic(source, end) && !hasCapability(this.broker.metadata.current.featureFlags, 'acceptsLongTopics'))
-      this.end({ kind: 'longTopic', flag: flagFor('acceptsLongTopics') })
   }
 
   #createInbound(): Inbound {

@@ -1,5 +1,4 @@
 import { UNRESTRICTED } from '@warren/auth'
-import { MQTT_WILL_FENCING } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { fakeProtocol, OPTIONS, subscription } from '../test-support/fake-connection.ts'
 import { FakeNode, GUEST, mqttContent, SPACE } from '../test-support/fake-node.ts'
@@ -10,10 +9,11 @@ import { deduplicationArguments, sharedQueueName } from './rules/names.ts'
 const KEY = mqttClientKey('/', 'device')
 const WILL = { content: mqttContent('status'), delaySeconds: 0 }
 const SETTLED = { isSettled: true, clusterMs: 0 }
+const accept = (_node, name) => (name === 'mqtt.takeover' ? SETTLED : true)
 
 function open(names = ['a']) {
   const node = new FakeNode(names)
-  node.answer = (_node, name) => (name === 'mqtt.takeover' ? SETTLED : true)
+  node.answer = accept
   const service = new MqttService(node.broker)
   function connect(options = {}, principal = GUEST) {
     const protocol = fakeProtocol(node, principal)
@@ -55,17 +55,14 @@ describe('a takeover', () => {
   const stopC = (node) => (node.member('c').running = false)
   test.each([
     ['all nodes confirm', SETTLED, true, () => {}, [], false],
-    ['an older node confirms', true, true, () => {}, [], false],
-    ['an older node does not confirm', false, true, () => {}, ['b', 'c'], false],
     ['a will is under way', { ...SETTLED, isSettled: false }, true, () => {}, ['b', 'c'], false],
-    ['a node misses the fence', false, undefined, () => {}, ['b', 'c'], true],
+    ['a node misses the fence', { ...SETTLED, isSettled: false }, undefined, () => {}, ['b', 'c'], true],
     ['a node does not answer', undefined, true, () => {}, ['b'], true],
     ['a node is stopped', SETTLED, true, stopC, ['b'], false],
-    ['the feature flag is disabled', undefined, true, (node) => node.flags.delete(MQTT_WILL_FENCING.name), [], false],
   ])('raises the fence of wills only as far as necessary if %s', (_, eviction, fenced, change, nodes, namesOrigin) => {
     const { node, connect, askedFor } = open(NODES)
     const atC = { 'mqtt.takeover': eviction, 'mqtt.fence': fenced }
-    node.answer = (to, name) => (to === 'c' ? atC[name] : true)
+    node.answer = (to, name) => (to === 'c' ? atC[name] : accept(to, name))
     change(node)
     const { greeting, client } = connect()
     const untilMs = namesOrigin ? node.time.nowMs() + WILL_FENCE_MS : 0

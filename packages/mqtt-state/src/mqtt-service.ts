@@ -8,7 +8,6 @@
 import { RouteCache } from '@warren/broker'
 import { BatchedRequest } from '@warren/cluster'
 import { afterOnSharedTick, type ExchangeName, type NodeId, type Timer, type UserName } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import { type BrokerContext, type BrokerExtension, whenAll } from '@warren/session'
 import { ClusterTimeExchange } from './cluster/cluster-time-exchange.ts'
 import { NodePublisher } from './cluster/node-publisher.ts'
@@ -54,17 +53,16 @@ export interface MqttCounts extends Readonly<Pick<DeliveryTotals, 'dropped' | 's
 interface Takeover {
   readonly key: string
   readonly endsSession: boolean
-  /** An operator deletes the session, and no connection follows. Older versions ignore it. */
+  /** An operator deletes the session, and no connection follows. */
   readonly isDeletion?: true
-  /** As in `MqttOrigin`. Absent for a deletion, in a cluster of one node, and from older versions. */
+  /** As in `MqttOrigin`. Absent for a deletion, and in a cluster of one node. */
   readonly connectedMs?: number
-  /** The asking node understands the answer `finishing`. Absent for a deletion, and from older versions. */
+  /** Orders the connections of one client. Absent for a deletion. */
   readonly ticket?: Ticket
   /** The question is repeated. A connection that has arrived since the first one is the later connection, and stays. */
   readonly isRepeated?: true
 }
 
-/** Older versions answer with a boolean. */
 interface Eviction {
   /** False if a will of the client is still under way. */
   readonly isSettled: boolean
@@ -76,7 +74,7 @@ interface Eviction {
  * `finishing`: an earlier connection still processes its input (MQTTCONN-6), so the question has to be repeated. A late
  * answer would instead delay the other takeovers of its batch.
  */
-type TakeoverAnswer = Eviction | boolean | 'finishing'
+type TakeoverAnswer = Eviction | 'finishing'
 
 export class MqttService implements BrokerExtension, ClientRegistry {
   readonly broker: BrokerContext
@@ -198,7 +196,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       // The answers may have advanced the cluster time, for example after this node has restarted.
       client.connectedMs = Math.max(connectedMs, this.willFences.clusterMs(startMs))
       if (client.connectedMs < client.deferredFenceMs) this.#finishOrEnd(client)
-      if (isConfirmed || !hasCapability(metadata.current.featureFlags, 'fencesWills')) done()
+      if (isConfirmed) done()
       else this.#raiseFence(client, answered, done)
     })
   }
@@ -260,8 +258,8 @@ export class MqttService implements BrokerExtension, ClientRegistry {
         }
 
         if (answer !== undefined && node !== nodeId) answered.push(node)
-        if (typeof answer === 'object') this.willFences.advanceTo(answer.clusterMs)
-        if (typeof answer === 'object' ? answer.isSettled : answer === true) confirmed += 1
+        if (answer !== undefined) this.willFences.advanceTo(answer.clusterMs)
+        if (answer?.isSettled === true) confirmed += 1
         ended()
       }
       if (node === nodeId) this.#answerTakeover(takeover, earlier, evicted)

@@ -2,7 +2,7 @@
 
 import { plainToTable } from '@warren/codec'
 import { fail } from '@warren/kernel'
-import { type BindingRecord, type Command, missingFlagFor, type QueueRecord } from '@warren/model'
+import type { BindingRecord, Command, QueueRecord } from '@warren/model'
 import type { Grant, SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
@@ -79,10 +79,7 @@ export function deletionOf({ vhost, name, uid }: QueueRecord): Command {
 
 /** Why the client may not use the queues of the session. */
 export function sessionRefusal(client: ClientContext): SessionError | undefined {
-  const { broker, permissions } = client
-  const { current: metadata } = broker.metadata
-  const flag = missingFlagFor(metadata.featureFlags, 'storesMqttSessions', 'storesExtensions')
-  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag }
+  const { permissions } = client
   const decisions = sessionQueues(client).map(
     ({ name, exclusiveOwner, vhost }): Decision =>
       exclusiveOwner === undefined

@@ -1,11 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import {
-  MQTT_EXACT_ROUTING,
-  MQTT_LONG_TOPICS,
-  MQTT_RETAINED_QUEUE,
-  MQTT_SESSION_PREFIX,
-  subscriptionBindingBytes,
-} from '@warren/model'
+import { MQTT_RETAINED_QUEUE, MQTT_SESSION_PREFIX, subscriptionBindingBytes } from '@warren/model'
 import { memoryRefusalText, NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { bootstrapped, declareQueue } from '../../model/src/metadata.arbitrary.ts'
@@ -75,15 +69,13 @@ describe('a persistent session', () => {
   })
 
   test.each([
-    ['an older node may have routed by its key', false, mqttContent('stray'), ['ack 1']],
-    ['all nodes route exactly', true, mqttContent('stray'), ['PUBLISH 2 at QoS 1']],
-    ['it was routed by CC', false, mqttContent('stray', CC), ['PUBLISH 2 at QoS 1']],
-    ['it came through another exchange', false, mqttContent('stray', { exchange: '' }), ['PUBLISH 2 at QoS 1']],
-  ])('handles a message that matches no filter if %s', (_, isExact, content, events) => {
+    ['a binding of another protocol routed it', mqttContent('stray'), ['PUBLISH 2 at QoS 1']],
+    ['it was routed by CC', mqttContent('stray', CC), ['PUBLISH 2 at QoS 1']],
+    ['it came through another exchange', mqttContent('stray', { exchange: '' }), ['PUBLISH 2 at QoS 1']],
+  ])('handles a message that matches no filter if %s', (_, content, events) => {
     const { node, subscribe, deliver } = connect(PERSISTENT)
     subscribe(SHARED)
     node.broker.directory.messageLog.positionOfLocated = () => undefined
-    if (!isExact) node.flags.delete(MQTT_EXACT_ROUTING.name)
     expect([deliver(SESSION, 1, content), deliver(GROUP, 1, content).length]).toEqual([events, 1])
   })
 
@@ -237,12 +229,10 @@ describe('the limits', () => {
     expect(subscribe('$share/h/1', '$share/h/2')).toEqual([1, 'quotaExceeded'])
   })
 
-  test('allow a shared filter that fits a queue name, and a long filter only with the feature flag', () => {
-    const { node, subscribe } = connect()
+  test('allow a shared filter that fits a queue name, and a long filter', () => {
+    const { subscribe } = connect()
     const longest = SHARED + 'x'.repeat(255 - GROUP.length)
     expect(subscribe(longest, `${longest}x`, 'x'.repeat(256))).toEqual([1, 'failed', 1])
-    node.flags.delete(MQTT_LONG_TOPICS.name)
-    expect(subscribe('y'.repeat(255), 'y'.repeat(256))).toEqual([1, 'failed'])
   })
 
   test.each([
@@ -267,14 +257,6 @@ describe('a shared subscription', () => {
     expect([node.consumers.length, consumerOf(GROUP).handle.handOver.mock.calls.length]).toEqual([1, 1])
     subscribe(SHARED)
     expect([node.consumers.length, deliver(GROUP, 1)]).toEqual([2, ['PUBLISH 1 at QoS 1']])
-  })
-
-  test('skips a message that an older node has routed by its key alone', () => {
-    const { node, subscribe, deliver } = connect()
-    subscribe(SHARED)
-    expect(deliver(GROUP, 1, mqttContent('stray'))).toEqual(['PUBLISH 1 at QoS 1'])
-    node.flags.delete(MQTT_EXACT_ROUTING.name)
-    expect([deliver(GROUP, 2, mqttContent('stray')), deliver(GROUP, 3)]).toEqual([['ack 2'], ['PUBLISH 2 at QoS 1']])
   })
 
   test('fails if the queue of its group cannot be declared', () => {

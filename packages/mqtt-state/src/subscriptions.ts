@@ -5,13 +5,10 @@
 
 import type { Claim, DeliveryHolder, QueueHandle, UnackedSource } from '@warren/broker'
 import type { RetainedStamp } from '@warren/codec'
-import { contentExchange } from '@warren/codec'
 import {
   type Command,
   FilterIndex,
-  hasCapability,
   MQTT_RETAINED_QUEUE,
-  missingFlagFor,
   mqttLevels,
   NAME_BYTES_MAX,
   type QueueRecord,
@@ -35,7 +32,7 @@ import {
   withGrants,
 } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
-import { isLongFilter, isShared, sharedQueueName, topicFilterOf } from './rules/names.ts'
+import { isLongFilter, isShared, sharedQueueName, } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 import { subscriptionBytes } from './subscription-memory.ts'
@@ -137,7 +134,7 @@ export class MqttSubscriptions {
     const exact = message.matchesIn(index)
     const isImported = ({ filter }: MqttSubscription): boolean => this.#bindings?.matchesByKey(filter) === true
     const matching = exact.length > 0 ? exact : index.matching(message.routingKey, undefined).filter(isImported)
-    if (matching.length === 0) return this.#mayBeMisrouted(message) ? undefined : UNSUBSCRIBED
+    if (matching.length === 0) return UNSUBSCRIBED
     return termsOf(matching.filter(({ noLocal }) => !noLocal || !message.isFrom(this.#client.clientId)))
   }
 
@@ -189,8 +186,8 @@ export class MqttSubscriptions {
 
   /** RETAINED-9. Call it before the new filters are bound. `done` is not called if the connection ends. */
   #findBacklogEnd(done: () => void): void {
-    const found = (lastIndex: number | undefined): void => {
-      if (lastIndex !== undefined) this.#client.outbound.snapshots?.backlogEndsAt(lastIndex)
+    const found = (lastIndex: number): void => {
+      this.#client.outbound.snapshots?.backlogEndsAt(lastIndex)
       done()
     }
     // Otherwise every queued message matches a current subscription, so RETAINED-7 and RETAINED-10 protect it.
@@ -283,13 +280,7 @@ export class MqttSubscriptions {
 
   /** A shared subscription is part of a queue name. */
   #hasValidLength(filter: string): boolean {
-    const { space, broker } = this.#client
-    const { featureFlags } = broker.metadata.current
-    if (isShared(filter)) return Buffer.byteLength(sharedQueueName(filter)) <= NAME_BYTES_MAX
-    return (
-      !isLongFilter(filter, space) ||
-      missingFlagFor(featureFlags, 'acceptsLongTopics', 'routesMqttExactly') === undefined
-    )
+    return !isShared(filter) || Buffer.byteLength(sharedQueueName(filter)) <= NAME_BYTES_MAX
   }
 
   #failure(error: SessionError): SubscribeOutcome {
@@ -309,13 +300,6 @@ export class MqttSubscriptions {
   /** `#decide` has admitted each subscription, for this connection or for an earlier one of the session. */
   #addAdmitted(bytes: number): void {
     this.#lease.resizeAdmitted(this.#lease.bytes + bytes)
-  }
-
-  /** Until the feature flag is enabled, an older node may route by the key alone, which matches more than the filter. */
-  #mayBeMisrouted({ source, start, hasExtraKeys }: OfferedMessage): boolean {
-    const { broker, space } = this.#client
-    const isExact = hasCapability(broker.metadata.current.featureFlags, 'routesMqttExactly')
-    return !isExact && !hasExtraKeys && contentExchange(source, start) === space.exchange
   }
 
   /** Makes every node route the messages of these subscriptions. */
@@ -417,13 +401,10 @@ export class MqttSubscriptions {
     this.#shared ??= new Map()
     if (queue === undefined) client.end({ kind: 'sessionDeleted' })
     if (queue === undefined || this.#shared.has(filter) || !this.#byFilter.has(filter)) return
-    const index = new FilterIndex<true>()
-    index.set(this.#levelsOf(topicFilterOf(filter)), true)
     const source = new QueueSource(client, queue.uid, {
-      termsFor: (message) => {
+      termsFor: () => {
         const subscription = this.#byFilter.get(filter)
-        const isStray = this.#mayBeMisrouted(message) && message.matchesIn(index).length === 0
-        return subscription === undefined || isStray ? undefined : termsOf([subscription])
+        return subscription === undefined ? undefined : termsOf([subscription])
       },
     })
     this.#shared.set(filter, source)

@@ -52,7 +52,6 @@ export class FakeAccount {
 export class FakeNode {
   readonly time = new ManualTime()
   readonly metadata = new Metadata()
-  readonly flags = new Set<string>(FEATURE_FLAG_NAMES)
   readonly members: { id: string; running: boolean; incarnation: number }[]
   readonly account = new FakeAccount()
   readonly proposals: Command[] = []
@@ -76,9 +75,8 @@ export class FakeNode {
 
   constructor(names = ['a']) {
     const { metadata, time } = this
-    this.members = names.map((id) => ({ id, running: true, incarnation: 1, returns: 0, featureFlags: [] }))
+    this.members = names.map((id) => ({ id, running: true, incarnation: 1, returns: 0 }))
     this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: '', featureFlags: FEATURE_FLAG_NAMES })
-    Object.defineProperty(metadata, 'featureFlags', { value: this.flags })
     const members = () => this.members
     Object.assign(metadata, { members, allMembers: members, member: (id: string) => this.member(id) })
     let serial = 0

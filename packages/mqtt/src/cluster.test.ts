@@ -243,16 +243,13 @@ describe('persistent sessions', () => {
     expect(await client.next()).toMatchObject({ cmd: 'connack', code: 0, sessionPresent: false })
   })
 
-  test('are closed at the queue limit, and refused with a return code of MQTT 3 before the feature flag', async () => {
+  test('are closed at the queue limit', async () => {
     const world = await MqttWorld.open(4)
     const limit = { component: 'vhost-limits', name: 'limits', value: '{"max-queues":0}' }
     await commit(world, { kind: 'setParameter', ...limit })
     const client = await world.connect(DEVICE)
     client.send({ cmd: 'subscribe', messageId: 1, subscriptions: [{ topic: 't', qos: 1 }] })
     await client.expectClosed(0x97)
-    const { featureFlags } = world.cluster.node('a').metadata.current
-    vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'mqtt_sessions')
-    expect(await world.attempt().all()).toMatchObject([{ cmd: 'connack', code: 3 }])
   })
 
   test('do not resume until the node knows their subscriptions', async () => {

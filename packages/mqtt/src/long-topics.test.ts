@@ -1,11 +1,10 @@
 /** Topics that do not fit a routing key, and retained messages that do not fit one response between nodes. */
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { MqttWorld, PERSISTENT } from '../test-support/test-client.ts'
 
 const NODES = ['a', 'b', 'c']
 const DEVICE = { clientId: 'device', ...PERSISTENT }
 const NO_SUBSCRIBERS = 0x10
-const TOPIC_INVALID = 0x90
 /** The routing key ends within a character. */
 const LONG = `sites/${'é'.repeat(200)}/v1.0`
 
@@ -107,17 +106,4 @@ test('a retained message of several parts reaches a subscriber on any node, betw
     const received = await (await world.subscriber('r/+', 0, { node })).messages()
     expect(received.map((each, i) => each === `r/${i} ${payloads[i]}`)).toEqual([true, true, true])
   }
-})
-
-test('without the feature flag, older nodes get no long topic and no large retained message', async () => {
-  const world = await open()
-  const { featureFlags } = world.cluster.node('a').metadata.current
-  vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'mqtt_long_topics')
-  const [client, other] = [await world.connect(), await world.connect()]
-  expect(await client.subscribe(LONG, 0)).toBe(0x80)
-  client.publish(LONG, 'm')
-  await client.expectClosed(TOPIC_INVALID)
-  other.publish('t', Buffer.alloc(4 * 1024 ** 2 + 1), { retain: true })
-  await other.expectClosed(0x95)
-  await world.attempt({ will: { topic: LONG, payload: 'm' } }).expectClosed(TOPIC_INVALID, 'connack')
 })

@@ -37,16 +37,6 @@ async function bindQueue(world: MqttWorld, name: string, source: string, routing
   await commit(world, { kind: 'bind', source, destination, routingKey, arguments: plainToTable(table) })
 }
 
-/** Returns a function that enables the flag. */
-function withoutFlag(world: MqttWorld): () => void {
-  const spies = NODES.map((node) =>
-    vi
-      .spyOn(world.cluster.node(node).metadata.current.featureFlags, 'has')
-      .mockImplementation((name) => name !== 'mqtt_exact_routing'),
-  )
-  return () => spies.map((spy) => spy.mockRestore())
-}
-
 describe.each(KINDS)('%s', (_kind, share, options) => {
   const subscriber = async (world: MqttWorld, ...filters: string[]) => {
     const client = await world.connect({ node: 'b', ...options })
@@ -123,22 +113,6 @@ describe.each(KINDS)('%s', (_kind, share, options) => {
     const properties = { headers: plainToTable({ 'x-deduplication-header': 'same' }) }
     for (const key of ['displays.1', 'displays.2']) await channel.publish(key, 'fire', { ...TOPICS, properties })
     expect(await client.messages()).toEqual(['displays/1 fire', 'displays/2 fire'])
-  })
-
-  test('receives only its topics before the feature flag is enabled, and is routed exactly afterwards', async () => {
-    const world = await open()
-    const enable = withoutFlag(world)
-    const client = await subscriber(world, 'hosts/+/up')
-    const publisher = await world.connect()
-    for (const topic of ['hosts/a.b/up', 'hosts/a/b/up', 'hosts.a.up']) await codeOf(publisher, topic)
-    expect(await client.messages()).toEqual(['hosts/a.b/up x'])
-    enable()
-    await world.cluster.pass(30_000)
-    expect([await codeOf(publisher, 'hosts/a/b/up'), await codeOf(publisher, 'hosts/a.b/up')]).toEqual([
-      NO_SUBSCRIBERS,
-      0,
-    ])
-    expect(await client.messages()).toEqual(['hosts/a.b/up x'])
   })
 })
 
@@ -312,11 +286,9 @@ describe('persistent sessions', () => {
     expect(queue.notes.startingWith('id ').length).toBeLessThan(50)
   })
 
-  test.each(['before', 'after'])('get repeated QoS 2 messages once that were first sent %s the flag', async (when) => {
+  test('get repeated QoS 2 messages once', async () => {
     const world = await open()
     const client = await world.subscriber('t', 0, DEVICE)
-    const enable = withoutFlag(world)
-    if (when === 'after') enable()
     const first = await world.connect({ clientId: 'publisher', ...PERSISTENT })
     const { notes } = world.cluster.node('a').broker.extension(MqttService)
     const askLeader = notes.askLeader.bind(notes)
@@ -326,7 +298,6 @@ describe('persistent sessions', () => {
     for (let i = 0; i < 20; i += 1) first.publish('t', 'x', { qos: 2 })
     await first.all()
     lossy.mockRestore()
-    enable()
     const second = await world.connect({ clientId: 'publisher', ...PERSISTENT, node: 'b' })
     second.publish('t', 'x', { qos: 2, dup: true })
     expect(await second.next()).toMatchObject({ cmd: 'pubrec', code: 0 })

@@ -161,7 +161,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     streamGroups,
     streamConsumers,
     alarms: new Alarms(),
-    replies: new DirectReplies({ nodeId, metadata, secrets, log: channelLog, refusals }),
+    replies: new DirectReplies({ nodeId, metadata, secrets, refusals }),
     counters: new BrokerCounters(),
     refusals,
     exchangeCounts: new ExchangeCounts(metadata),

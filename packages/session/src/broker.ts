@@ -27,14 +27,7 @@ import {
   type VhostName,
   type WorkSource,
 } from '@warren/kernel'
-import {
-  type Capability,
-  hasCapability,
-  type Json,
-  type MetadataEvent,
-  type QueueRecord,
-  type UserRecord,
-} from '@warren/model'
+import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
 import { limitUsage, type NodeMemory, type OwnerUsage, type VhostUse, vhostUse } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { StreamGroups } from '@warren/streams'
@@ -292,10 +285,6 @@ export class Broker {
   /** Undefined if the connection is gone, or its protocol has no sessions. */
   listSessions(serial: number): readonly Json[] | undefined {
     return this.#connections.get(serial)?.sink.sessionFacts?.()
-  }
-
-  hasCapability(capability: Capability): boolean {
-    return hasCapability(this.#context.metadata.current.featureFlags, capability)
   }
 
   listChannels(): readonly ChannelFacts[] {

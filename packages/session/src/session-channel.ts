@@ -220,7 +220,7 @@ export class OpenChannel {
     this.#scope.request(() => declareSchedule(this.#scope, done))
   }
 
-  /** Copies up to `max` ready messages from index `from` on. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
+  /** Copies up to `max` ready messages from index `from` on. */
   browse(queue: string, from: number, max: number, done: (page: BrowsedPage) => void): void {
     this.#scope.request(() => browseQueue(this.#scope, queue, from, max, done))
   }

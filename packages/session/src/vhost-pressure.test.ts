@@ -1,5 +1,4 @@
 import { SILENT_LOG } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
@@ -16,7 +15,6 @@ function open(mibByVhost, messageMibByVhost = mibByVhost) {
   const memory = new NodeMemory(time)
   const alarms = new Alarms()
   const metadata = {
-    featureFlags: new Set([WARREN_0_4.name]),
     queueCount: Object.keys(mibByVhost).length,
     queueCountIn: () => 1,
   }
@@ -69,11 +67,7 @@ test('a vhost is not named for a shortage that is greater than all it holds (PRE
   expect(blockedAt(-599, 'disk')).toEqual(['large'])
 })
 
-test('no vhost is blocked while an older node may be a member, or for a watermark that only blocks publishers', () => {
-  const mixed = open({ large: 600, modest: 1 })
-  mixed.metadata.featureFlags.clear()
-  expect(mixed.blockedAt(1)).toEqual([])
-
+test('no vhost is blocked for a watermark that only blocks publishers', () => {
   const stopped = open({ large: 600, modest: 1 })
   stopped.memory.setWatermark(0)
   expect(stopped.blockedAt(1)).toEqual([])
@@ -163,15 +157,11 @@ test('an overrun that replaces that of another vhost is a change (PRESSURE-4)', 
   }
 })
 
-test.each([
-  [true, 64],
-  [false, 0],
-])('with the feature flag set to %s, a shortage and 100 overruns raise %i alarms', (isEnabled, count) => {
-  const { memory, metadata, blockedAt } = open({ large: 600, modest: 1 })
+test('a shortage and 100 overruns raise 64 alarms', () => {
+  const { memory, blockedAt } = open({ large: 600, modest: 1 })
   memory.reviewQueueOverruns = () => Array.from({ length: 100 }, (_, n) => `vhost ${n}`)
-  if (!isEnabled) metadata.featureFlags.clear()
 
-  expect(blockedAt(1)).toHaveLength(count)
+  expect(blockedAt(1)).toHaveLength(64)
 })
 
 test('each alarm is logged once while it lasts', () => {

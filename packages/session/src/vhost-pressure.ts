@@ -16,7 +16,6 @@
 
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Clock, Log } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { VhostUse } from '@warren/resources'
 import type { Broker } from './broker.ts'
 import type { AlarmKind } from './node/alarms.ts'
@@ -103,13 +102,13 @@ export class VhostPressure {
 
   /** PRESSURE-4. Returns whether the alarms have changed. */
   #updateOverruns(): boolean {
-    const { broker, metadata: access, clock, log } = this.#dependencies
+    const { broker, clock, log } = this.#dependencies
     const vhosts = broker.memory.reviewQueueOverruns()
     const before = this.#overruns
     const after = new Map<string, RaisedVhostAlarm>()
     const resource = 'memory'
 
-    for (const vhost of hasCapability(access.current.featureFlags, 'raisesVhostAlarms') ? vhosts : []) {
+    for (const vhost of vhosts) {
       after.set(vhost, before.get(vhost) ?? { vhost, resource, sinceMs: clock.wallMs() })
       if (!before.has(vhost))
         log.warn('vhost resource alarm set: blocking its publishers', { vhost, resource, use: 'open queues' })
@@ -125,8 +124,6 @@ export class VhostPressure {
   #greatestUses(resource: AlarmKind): readonly ResourceUse[] {
     const { broker, metadata: access } = this.#dependencies
     const { current: metadata } = access
-    // An older node would not block the vhost's publishers.
-    if (!hasCapability(metadata.featureFlags, 'raisesVhostAlarms')) return []
 
     return broker
       .listVhostUse()

@@ -49,10 +49,15 @@ export class ScriptedMetadata {
   readonly #time: ManualTime
   readonly #effects: unknown[]
 
-  constructor(time: ManualTime, effects: unknown[], featureFlags: readonly string[] = FEATURE_FLAG_NAMES) {
+  constructor(time: ManualTime, effects: unknown[]) {
     this.#time = time
     this.#effects = effects
-    this.commit({ kind: 'bootstrap', clusterName: 'test', guestPasswordHash: 'guest', featureFlags })
+    this.commit({
+      kind: 'bootstrap',
+      clusterName: 'test',
+      guestPasswordHash: 'guest',
+      featureFlags: FEATURE_FLAG_NAMES,
+    })
     this.addNode('a')
   }
 
@@ -172,9 +177,9 @@ export class ScriptedNode {
   readonly guarded = new Set<unknown>()
   readonly streamListeners = new Set<() => void>()
 
-  constructor(config: Partial<BrokerConfig> = {}, featureFlags?: readonly string[]) {
+  constructor(config: Partial<BrokerConfig> = {}) {
     const { time, effects, events } = this
-    this.service = new ScriptedMetadata(time, effects, featureFlags)
+    this.service = new ScriptedMetadata(time, effects)
     const metadata = fake<MetadataAccess>(this.service)
     const [nodeId, secrets] = ['a' as NodeId, new SeededRandom(1)]
     const log = fake<Log>({ warn: (text, fields) => events.push({ warning: text, ...fields }) })
@@ -233,7 +238,7 @@ export class ScriptedNode {
         settlementsOf: () => new Map(),
       },
       alarms: new Alarms(),
-      replies: new DirectReplies({ nodeId, metadata, secrets, log, refusals }),
+      replies: new DirectReplies({ nodeId, metadata, secrets, refusals }),
       refusals,
       counters: new BrokerCounters(),
       exchangeCounts: new ExchangeCounts(metadata),

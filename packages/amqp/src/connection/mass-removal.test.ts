@@ -1,8 +1,7 @@
 /** A closing connection's consumers and exclusive queues are removed in slices. */
 import { plainToTable } from '@warren/codec'
 import { WORK } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare } from '../../test-support/test-client.ts'
 
@@ -58,10 +57,7 @@ describe.each([
   })
 })
 
-test.each([
-  [true, [256, 44]],
-  [false, [300]],
-])('with the feature flag %s, 300 exclusive queues are deleted in commands of %j', async (isEnabled, sizes) => {
+test('300 exclusive queues are deleted in commands of at most 256', async () => {
   const cluster = await BrokerCluster.open(['a'])
   const client = await cluster.open('a')
   await client.channel()
@@ -69,10 +65,9 @@ test.each([
   await client.all()
 
   const { metadata } = cluster.node('a')
-  if (!isEnabled) vi.spyOn(metadata.current.featureFlags, 'has').mockImplementation((name) => name !== WARREN_0_4.name)
   const deleted: number[] = []
   metadata.onEvents((events) => deleted.push(events.filter(({ kind }) => kind === 'queueDeleted').length))
   client.vanish()
   await cluster.quiet()
-  expect(deleted.filter((count) => count > 0)).toEqual(sizes)
+  expect(deleted.filter((count) => count > 0)).toEqual([256, 44])
 })

@@ -100,12 +100,6 @@ describe('the handshake', () => {
       `closed amqp:${condition}`,
     ])
   })
-
-  test('is refused until the feature flag is enabled', async () => {
-    const cluster = await BrokerCluster.open()
-    cluster.node().metadata.current.featureFlags.delete('protocol_extensions')
-    expect(await (await connect(cluster)).events()).toEqual(['closed amqp:not-implemented'])
-  })
 })
 
 test('a client that names a missing vhost is disconnected without an open, as by RabbitMQ', async () => {

@@ -15,7 +15,7 @@ const throwing = (error) => () => {
 describe('a bug', () => {
   test('closes only its connection, and reveals no details', async () => {
     const { cluster, broker, admin } = await singleNode()
-    vi.spyOn(broker, 'hasCapability').mockImplementationOnce(throwing(new TypeError('details')))
+    vi.spyOn(broker, 'clusterName', 'get').mockImplementationOnce(throwing(new TypeError('details')))
 
     const client = await connect(cluster)
 
@@ -25,7 +25,7 @@ describe('a bug', () => {
 
   test('that fails an assertion is not caught', async () => {
     const { cluster, broker } = await singleNode()
-    vi.spyOn(broker, 'hasCapability').mockImplementationOnce(throwing(new InvariantError('broken')))
+    vi.spyOn(broker, 'clusterName', 'get').mockImplementationOnce(throwing(new InvariantError('broken')))
 
     await expect(connect(cluster)).rejects.toThrow('broken')
   })
@@ -201,18 +201,6 @@ test('a handshake that times out is logged as such', async () => {
   await cluster.pass(2_000)
 
   expect(cluster.node().logLines.join('\n')).toContain('handshake timeout')
-})
-
-test('without its feature flag, a sole connection is neither offered nor enforced', async () => {
-  const cluster = await BrokerCluster.open()
-  cluster.node().metadata.current.featureFlags.delete('message_selectors')
-  const login = { open: { 8: symbols('sole-connection-for-container') } }
-  await connect(cluster, 'a', login)
-
-  const second = await connect(cluster, 'a', login)
-
-  expect(lastFields(second, 'open')[7]).not.toContain('sole-connection-for-container')
-  expect(await second.events()).toEqual([])
 })
 
 test('a client that names its vhost is told that its container id is in use', async () => {

@@ -1,7 +1,6 @@
 /** The protocol headers, SASL (AMQP 1.0 §5.3) and the exchange of open. SASL is required, as in RabbitMQ. */
 import { type MapEntry, stringValue, symbolValue, toFieldTable, type Value } from '@warren/amqp10-codec'
 import type { FieldTable } from '@warren/codec'
-import { flagFor } from '@warren/model'
 import type { Broker, ClientConnection, Session, SessionError } from '@warren/session'
 import { ConnectionError } from '../frames/errors.ts'
 import { FRAME_AMQP, FRAME_SASL } from '../frames/frame-reader.ts'
@@ -106,7 +105,7 @@ export class Amqp10Handshake {
       heartbeatSeconds === 0 ? undefined : uint(heartbeatSeconds * 500),
       undefined,
       undefined,
-      symbols(broker.hasCapability('appliesSelectors') ? [...CAPABILITIES, SOLE_CONNECTION] : CAPABILITIES),
+      symbols([...CAPABILITIES, SOLE_CONNECTION]),
       undefined,
       serverProperties(broker),
     ]
@@ -130,7 +129,7 @@ export class Amqp10Handshake {
   }
 
   #open(fields: Fields): void {
-    const { broker, client, config, frames } = this.#host
+    const { client, config, frames } = this.#host
     const hostname = fields.text(1) ?? ''
     const frameBytesMax = fields.number(2) ?? UINT_MAX
     const idleMs = fields.number(4) ?? 0
@@ -144,9 +143,7 @@ export class Amqp10Handshake {
     this.idleMs = idleMs
     this.#namesVhost = hostname.startsWith(VHOST_PREFIX)
     const vhost = this.#namesVhost ? hostname.slice(VHOST_PREFIX.length) : config.defaultVhost
-    if (!broker.hasCapability('storesExtensions'))
-      throw new ConnectionError('not-implemented', `AMQP 1.0 needs the feature flag '${flagFor('storesExtensions')}'`)
-    const isSole = fields.symbols(8).includes(SOLE_CONNECTION) && broker.hasCapability('appliesSelectors')
+    const isSole = fields.symbols(8).includes(SOLE_CONNECTION)
     if (isSole) client.uniqueId = this.containerId
     client.openSession(vhost, (session) => {
       this.state = 'running'

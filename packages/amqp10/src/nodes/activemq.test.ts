@@ -1,6 +1,6 @@
 /** The addresses and message fields of programs that were written for ActiveMQ. */
 import { FORWARDER_PROPERTY } from '@warren/model'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { declareMirrored, failNodeA, TestChannel } from '../../../session/test-support/test-channel.ts'
 import { StompClient } from '../../../stomp/test-support/stomp-client.ts'
@@ -257,15 +257,6 @@ describe('message groups', () => {
     const { declare, queue, send } = await start()
     await declare('q', [argument])
     expect(await send('q', grouped('1'))).toEqual(['accepted'])
-    expect(queue('q').settings.groupKey).toBeUndefined()
-  })
-
-  test('no queue is changed while the cluster may have an older node', async () => {
-    const { cluster, queue, send } = await start()
-    const flags = cluster.node().metadata.current.featureFlags
-    const older = new Set([...flags].filter((name) => name !== 'warren_0.4.0'))
-    vi.spyOn(flags, 'has').mockImplementation((name) => older.has(name))
-    expect(await send('queue://q', grouped('1'))).toEqual(['accepted'])
     expect(queue('q').settings.groupKey).toBeUndefined()
   })
 

@@ -1,7 +1,6 @@
 /** The frames that Qpid JMS sends for selectors, noLocal, shared subscriptions, client ids and the default priority. */
 import { Sections } from '@warren/amqp10-codec'
 import { plainToTable } from '@warren/codec'
-import { disabledFlagOf } from '@warren/model'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { MqttWorld } from '../../../mqtt/test-support/test-client.ts'
@@ -192,20 +191,6 @@ describe('a selector on a queue', () => {
     for (const node of ['a', 'c']) cluster.node(node).broker.memory.setLimit('subscription', 100_000)
     for (const more of [{}, BROWSER]) client.receiver(source('q', { selector, ...more }))
     expect((await client.events()).filter((event) => event === 'refused')).toHaveLength(2)
-  })
-
-  test('it is refused until the feature flag is enabled, as a consumer argument and as a queue argument', async () => {
-    const { cluster, client } = await start()
-    const flags = cluster.node('c').metadata.current.featureFlags
-    const older = new Set([...flags].filter((name) => name !== 'message_selectors'))
-    vi.spyOn(flags, 'has').mockImplementation((name) => older.has(name))
-    client.receiver(source('q', { selector: 'n = 1' }))
-    expect(await client.events()).toContain('refused')
-    expect(JSON.stringify(client.frames.at(-1).fields)).toContain('message_selectors')
-    for (const name of ['x-jms-selector', 'x-jms-no-local'])
-      expect(disabledFlagOf({ kind: 'declareQueue', arguments: plainToTable({ [name]: 'n' }) }, older)).toBe(
-        'message_selectors',
-      )
   })
 })
 

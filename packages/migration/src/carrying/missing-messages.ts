@@ -21,7 +21,7 @@ export function lossesName({ sinceMs: startedMs }: MigrationRecord, node: string
 /** Proposes nothing while the counts are unchanged. A failed proposal is repeated by the next call. */
 export async function storeLosses({ node, app }: Place, record: MigrationRecord): Promise<void> {
   const { sinceMs, links } = app.shovels.carried()
-  const losses = links.flatMap(({ vhost, name, isInward, vanished: count = 0 }): readonly Loss[] => {
+  const losses = links.flatMap(({ vhost, name, isInward, vanished: count }): readonly Loss[] => {
     const queue = queueOfShovel(name)
     return queue === undefined || count === 0 ? [] : [{ vhost, queue, to: isInward ? 'here' : 'there', count }]
   })

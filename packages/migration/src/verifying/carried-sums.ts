@@ -60,7 +60,7 @@ const SECOND_READING_MS = 3_000
 
 export async function carriedSums(place: Place, record: MigrationRecord): Promise<CarriedSums> {
   let { answers } = await runOnAllNodes(place, carriedByNode, {})
-  const isInDoubt = (): boolean => answers.some(({ value }) => value.links.some((link) => link.isInDoubt === true))
+  const isInDoubt = (): boolean => answers.some(({ value }) => value.links.some((link) => link.isInDoubt))
   for (const endMs = Date.now() + SECOND_READING_MS; isInDoubt() && Date.now() < endMs; ) {
     await sleep(POLL_MS)
     answers = (await runOnAllNodes(place, carriedByNode, {})).answers
@@ -87,7 +87,7 @@ export async function carriedSums(place: Place, record: MigrationRecord): Promis
     // If a node's counts are lost, its in-flight messages are unknown, so any redelivered message may be a duplicate.
     const doubtful = isWhole ? Math.min(link.again, link.uncertain) : link.again
     // RabbitMQ keeps no statistics of AMQP 1.0 publishers.
-    const counted = link.confirmed - (link.isInward ? 0 : (link.confirmedOverAmqp10 ?? 0))
+    const counted = link.confirmed - (link.isInward ? 0 : link.confirmedOverAmqp10)
     add(link.vhost, queue, link.isInward ? 'here' : 'there', { ...link, doubtful, counted })
   }
   const live = answers.map(({ member, value }) => lossesName(record, String(member.id), value.sinceMs))

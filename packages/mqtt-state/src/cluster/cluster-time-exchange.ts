@@ -5,7 +5,6 @@
  */
 import { BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { supportsCapability } from '@warren/model'
 import type { WillFences } from './will-fences.ts'
 
 type Dependencies = RequestDependencies & { readonly nodeId: NodeId }
@@ -30,10 +29,8 @@ export class ClusterTimeExchange {
   tick(): void {
     const { current: metadata } = this.#dependencies.metadata
     for (const id of this.#asked.keys()) if (metadata.member(id) === undefined) this.#asked.delete(id)
-    for (const member of metadata.members()) {
-      const { id, incarnation, running } = member
+    for (const { id, incarnation, running } of metadata.members()) {
       if (id === this.#dependencies.nodeId || !running || this.#asked.get(id) === incarnation) continue
-      if (!supportsCapability(member, 'exchangesMqttTime')) continue
       this.#asked.set(id, incarnation)
       this.#request.ask(id, this.#fences.clusterMs(), (clusterMs) => {
         if (typeof clusterMs === 'number') this.#fences.advanceTo(clusterMs)

@@ -2,7 +2,7 @@
 
 import { type FieldTable, plainToTable } from '@warren/codec'
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
-import { type Command, declarer, EXPIRY_MS_MAX, isMqttQueue, type QueueRecord } from '@warren/model'
+import { type Command, EXPIRY_MS_MAX, isMqttQueue, type QueueRecord } from '@warren/model'
 import { type BrokerContext, placeQueue } from '@warren/session'
 import { deduplicationArguments } from '../rules/names.ts'
 
@@ -27,7 +27,7 @@ export function declareQuorumQueue(
     autoDelete: false,
     exclusive: false,
     serverNamed: isMqttQueue(name),
-    ...(user === undefined ? {} : declarer(broker.metadata.current.featureFlags, user)),
+    ...(user === undefined ? {} : { user }),
     arguments: table,
     leader: placeQueue(broker, { exclusive: false, arguments: table }, vhost, name),
     mirrors: [],

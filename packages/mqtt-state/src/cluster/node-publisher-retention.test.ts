@@ -1,7 +1,7 @@
 import { InternalPublisher } from '@warren/broker'
 import { readContentProperties, readRetainedStamp, withoutRetainedStamp } from '@warren/codec'
 import { SeededRandom } from '@warren/kernel'
-import { MQTT_LONG_TOPICS, MQTT_RETAINED_QUEUE, WARREN_0_6 } from '@warren/model'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { FakeNode, mqttContent, SPACE } from '../../test-support/fake-node.ts'
 import { expiryOf } from '../leader/retained-index.ts'
@@ -21,14 +21,6 @@ function open({ isConfirmed = true } = {}) {
   onTestFinished(() => spy.mockRestore())
   return { node, publisher: new NodePublisher(node.broker, () => true), stored, routed, done: vi.fn() }
 }
-
-test('a retained message may exceed 4 MiB only with the feature flag', () => {
-  const { node, publisher } = open()
-  expect(publisher.retainedBytesMax).toBe(node.broker.config.messageBytesMax)
-
-  node.flags.delete(MQTT_LONG_TOPICS.name)
-  expect(publisher.retainedBytesMax).toBe(4 * 1024 ** 2)
-})
 
 test('concurrent publishers wait for one declaration of the retained queue', () => {
   const { node, publisher, done } = open()
@@ -114,15 +106,14 @@ test.each([
   expect(done).toHaveBeenCalledTimes(1)
 })
 
-test('a retained message gets a stamp only with the feature flag, and is unchanged without it', () => {
+test('a retained message gets the next stamp, and is otherwise unchanged', () => {
   const { node, publisher, stored, done } = open()
   const content = mqttContent('t', { retain: true })
   node.declare(MQTT_RETAINED_QUEUE)
 
   publisher.retain('/', content, done)
-  node.flags.delete(WARREN_0_6.name)
   publisher.retain('/', content, done)
 
-  expect(stored.map((each) => readRetainedStamp(each, each.length)?.serial)).toEqual([1, undefined])
+  expect(stored.map((each) => readRetainedStamp(each, each.length)?.serial)).toEqual([1, 2])
   expect(withoutRetainedStamp(stored[0], 0, stored[0].length)).toEqual(content)
 })

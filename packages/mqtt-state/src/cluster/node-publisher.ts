@@ -21,7 +21,7 @@ import {
   withRetainedStamp,
 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, type VhostName, WORK } from '@warren/kernel'
-import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { BrokerContext } from '@warren/session'
 import { EXPIRES_AT_HEADER, TTL_HEADER } from '../leader/retained-index.ts'
 import type { TopicSpace } from '../rules/names.ts'
@@ -31,8 +31,6 @@ import { declareQuorumQueue } from './durable-queues.ts'
 
 /** The limits of one vhost. The leader's index takes about 600 bytes of memory for each message. */
 const RETAINED_LIMITS = { 'x-max-length': 250_000, 'x-max-length-bytes': 1024 ** 3, 'x-overflow': 'reject-publish' }
-/** An older node fetches a retained message in one response of at most 16 MiB. */
-const UNFLAGGED_RETAINED_BYTES_MAX = 4 * 1024 ** 2
 /** A stamp's serial has 32 bits, and its source 48. The source is drawn again long before the serials end. */
 const STAMPS_PER_SOURCE = 2 ** 24
 const HALF_SOURCE = 2 ** 24
@@ -71,9 +69,7 @@ export class NodePublisher {
 
   /** The largest body of a retained message. */
   get retainedBytesMax(): number {
-    const { config, metadata } = this.#broker
-    const isFlagged = hasCapability(metadata.current.featureFlags, 'acceptsLongTopics')
-    return isFlagged ? config.messageBytesMax : Math.min(UNFLAGGED_RETAINED_BYTES_MAX, config.messageBytesMax)
+    return this.#broker.config.messageBytesMax
   }
 
   /** Declares the vhost's retained queue if necessary. `done` is also called if that fails. */
@@ -117,7 +113,7 @@ export class NodePublisher {
     takeContent(this.#message, content, 0, content.length)
     const { ttlMs } = this.#message
     this.#message.dropSource()
-    const stored = ttlMs === NO_TTL ? content : withHeaders(content, this.#expiryHeaders(ttlMs), true)
+    const stored = ttlMs === NO_TTL ? content : withHeaders(content, this.#expiryHeaders(ttlMs))
 
     let refusal: PartFailure | undefined
     const publication: Publication = {
@@ -218,7 +214,7 @@ export class NodePublisher {
   #route({ vhost, exchange }: TopicSpace, content: Buffer): QueueRecord[] {
     const records: QueueRecord[] = []
     const { router } = this.#broker.metadata.current
-    const topic = exactTopicOf(content, 0, content.length) ?? '' // The will of an older node is not marked.
+    const topic = exactTopicOf(content, 0, content.length) ?? '' // A will that an old release has stored is not marked.
     router.route(vhost, exchange, contentRoutingKey(content, 0), routingSource(content, 0), records, undefined, topic)
     this.#broker.turn.scheduler.charge(router.takeExaminedCount() * WORK.binding)
     return records
@@ -226,14 +222,11 @@ export class NodePublisher {
 
   /** RETAINED-8 */
   #expiryHeaders(ttlMs: number): FieldTable {
-    const { metadata, clock } = this.#broker
-    const isConverted = hasCapability(metadata.current.featureFlags, 'convertsRetainedExpiry')
-    return plainToTable({ [EXPIRES_AT_HEADER]: clock.wallMs() + ttlMs, ...(isConverted && { [TTL_HEADER]: ttlMs }) })
+    return plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs, [TTL_HEADER]: ttlMs })
   }
 
   #stamped(content: Buffer): Buffer {
-    const { metadata, random } = this.#broker
-    if (!hasCapability(metadata.current.featureFlags, 'stampsRetained')) return content
+    const { random } = this.#broker
     if (this.#stamp.serial === STAMPS_PER_SOURCE)
       this.#stamp = { source: random.below(HALF_SOURCE) * HALF_SOURCE + random.below(HALF_SOURCE), serial: 0 }
     this.#stamp.serial += 1
@@ -245,14 +238,14 @@ export class NodePublisher {
   }
 }
 
-/** A copy of the content with further headers, which take precedence. */
-export function withHeaders(content: Buffer, added: FieldTable, isWithoutExpiration = false): Buffer {
+/** A copy of the content without its expiration, and with further headers, which take precedence. */
+function withHeaders(content: Buffer, added: FieldTable): Buffer {
   const writer = new ByteWriter(content.length + 128)
   rewriteContent(
     content,
     0,
     content.length,
-    { headers: [...added, ...contentHeaders(content, 0)], isWithoutExpiration },
+    { headers: [...added, ...contentHeaders(content, 0)], isWithoutExpiration: true },
     writer,
   )
   return writer.buffer.subarray(0, writer.length)

@@ -6,7 +6,7 @@ import type { BrokerContext } from '@warren/session'
 export interface NodeRun {
   readonly id: NodeId
   readonly incarnation: number
-  /** As in `MemberRecord`. Absent in a will's copy from an older version. */
+  /** As in `MemberRecord`. Absent in a will that an old release has stored. */
   readonly returns?: number
 }
 

@@ -13,8 +13,8 @@ import { awaitsNode, retry } from '../rules/retry.ts'
 /** The connection is not read while this many callers wait for the next write, because each PUBREL adds one. */
 const WAITING_MAX = 256
 
-/** Receives the indexes of `sent` changes whose messages are gone, and the queue's last index if its leader reports it. */
-type Written = (missing: readonly number[], lastIndex?: number) => void
+/** Receives the indexes of `sent` changes whose messages are gone, and the queue's last index. */
+type Written = (missing: readonly number[], lastIndex: number) => void
 
 interface StoreOwner {
   readonly ownerId: string

@@ -23,18 +23,18 @@ export interface CopiedWill {
   readonly content: string
   readonly delayMs: number
   readonly connectedMs: number | undefined
-  /** Absent in a copy from an older version. `isInternal`: the internal database has the user's permissions. */
+  /** Absent in a copy that an old release has stored. `isInternal`: the internal database has the user's permissions. */
   readonly user?: { readonly name: UserName; readonly clientId: string | undefined; readonly isInternal: boolean }
   /** WILL-8. The `connectedMs` of a waiting connection, whose takeover does not make this copy obsolete. */
   readonly successorMs?: number
-  /** WILL-8. The wills of the client's unfinished connections, oldest first. Version 0.4.0 ignores them. */
+  /** WILL-8. The wills of the client's unfinished connections, oldest first. */
   readonly earlier?: readonly CopiedWill[]
 }
 
 /** `key` identifies the client. Without `will`, the copy is discarded. */
 interface Copy {
   readonly from: NodeRun
-  /** The backup. Absent in a stored copy, and in one from an older version. */
+  /** The backup. Absent in a stored copy. */
   readonly to?: NodeRun
   /** Increases with each change of any will, so that a delayed request has no effect. */
   readonly version: number

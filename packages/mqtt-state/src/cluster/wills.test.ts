@@ -1,6 +1,5 @@
 import { UNRESTRICTED } from '@warren/auth'
 import { readMqttOrigin } from '@warren/codec'
-import { MQTT_WILL_FENCING } from '@warren/model'
 import { Grants } from '@warren/session'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, GUEST, mqttContent, SPACE, UNAVAILABLE } from '../../test-support/fake-node.ts'
@@ -68,19 +67,14 @@ describe('the will of a connection', () => {
   })
 
   test.each([
-    [true, 7, { clientId: 'device', connectedMs: 7, isWill: true }],
-    [false, 7, undefined],
-    [true, undefined, undefined],
-  ])(
-    'names its connection only with the feature flag (%s) and a time (%s) (WILL-6)',
-    (hasFlag, connectedMs, origin) => {
-      const { node, published, connect, disconnect } = open()
-      if (!hasFlag) node.flags.delete(MQTT_WILL_FENCING.name)
-      connect({ connectedMs })
-      disconnect()
-      expect(published.map((each) => each.origin)).toEqual([origin])
-    },
-  )
+    [7, { clientId: 'device', connectedMs: 7, isWill: true }],
+    [undefined, undefined],
+  ])('names its connection only with a time (%s) (WILL-6)', (connectedMs, origin) => {
+    const { published, connect, disconnect } = open()
+    connect({ connectedMs })
+    disconnect()
+    expect(published.map((each) => each.origin)).toEqual([origin])
+  })
 
   test.each([
     ['delayed', 500, false, [0, false]],

@@ -7,7 +7,7 @@
  * WILL-3 A will is lost if its node and the backup fail together. A cluster of one node stores the copies in its
  * message log instead, and publishes them after its next start.
  * WILL-4 A will is checked when it is published. The backup cannot ask an authentication backend on the user's behalf,
- * and older versions check nothing, so the backup has a copy only while the user has the permission.
+ * so the backup has a copy only while the user has the permission.
  * WILL-5 A will must not follow a later connection of its client, which may be on a node that could not reach this one.
  * So before each attempt, the node confirms that it has not been declared down, and that no node has the client
  * connected.
@@ -26,7 +26,7 @@ import { type Principal, UNRESTRICTED } from '@warren/auth'
 import { BatchedRequest } from '@warren/cluster'
 import { withMqttOrigin } from '@warren/codec'
 import { assert, type Timer, type UserName } from '@warren/kernel'
-import { hasCapability, type MemberRecord } from '@warren/model'
+import type { MemberRecord } from '@warren/model'
 import type { Lease } from '@warren/resources'
 import { type BrokerContext, Grants, interceptIncoming, whenAll } from '@warren/session'
 import type { TopicSpace } from '../rules/names.ts'
@@ -49,7 +49,7 @@ export interface Will {
   /** Already limited to the session's expiry interval. */
   readonly delayMs: number
   readonly principal: Principal
-  /** As in `MqttOrigin`. Undefined in a copy from an older version. */
+  /** As in `MqttOrigin`. Undefined in a copy that an old release has stored. */
   readonly connectedMs: number | undefined
 }
 
@@ -371,9 +371,8 @@ export class Wills {
     const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
 
     // WILL-6
-    const hasFencing = hasCapability(this.#broker.metadata.current.featureFlags, 'fencesWills')
     const named =
-      connectedMs !== undefined && hasFencing
+      connectedMs !== undefined
         ? withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true })
         : content
     return interceptIncoming(this.#broker, { clientId }, named, 0, named.length) ?? named

@@ -1,4 +1,3 @@
-import { MQTT_EXACT_ROUTING } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, SPACE, UNAVAILABLE } from '../../test-support/fake-node.ts'
 import { HubBindings } from './hub-bindings.ts'
@@ -92,9 +91,8 @@ test('a filter that is released before or during its change is left without a bi
 })
 
 test('large changes are split, and an unsubscribe waits for the last part', () => {
-  const { node, bind, unbind, takeChanges } = open()
-  node.flags.delete(MQTT_EXACT_ROUTING.name)
-  const filters = Array.from({ length: 801 }, (_, i) => `${i}`.padEnd(116, 'x')) // A binding counts 500 bytes.
+  const { bind, unbind, takeChanges } = open()
+  const filters = Array.from({ length: 801 }, (_, i) => `${i}`.padEnd(58, 'x')) // A binding counts 500 bytes.
   expect([bind(...filters), unbind(...filters)]).toEqual([['bound'], [[]]])
   expect(takeChanges().map(({ length }) => length)).toEqual([800, 1, 800, 1])
 })
@@ -126,17 +124,14 @@ test('an unsubscribe that arrives during another change waits for its own', () =
   expect(outcome).toEqual([['y']])
 })
 
-test('a repair restores only the binding that an operator has removed, and follows the feature flag', () => {
+test('a repair restores only the binding that an operator has removed', () => {
   const { node, bind, repair, takeChanges } = open()
-  node.flags.delete(MQTT_EXACT_ROUTING.name)
   bind('x/+', 'y')
   takeChanges()
   node.commit({ kind: 'unbind', ...[...node.metadata.bindings('/')][1] })
   repair()
   repair()
   expect(takeChanges()).toEqual([['bind y']])
-  node.flags.add(MQTT_EXACT_ROUTING.name)
-  repair()
   expect(node.bindingKeys).toEqual(['x.*', 'y'])
 })
 

@@ -10,7 +10,7 @@
 
 import type { ConsumeOptions, ConsumerSink } from '@warren/broker'
 import type { QueueName, Timer } from '@warren/kernel'
-import { type BindingRecord, type Command, hasCapability, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
+import { type BindingRecord, type Command, MQTT_NODE_PREFIX, type QueueRecord } from '@warren/model'
 import type { BrokerContext, SessionError } from '@warren/session'
 import { deduplicationArguments, hubBindingFor, type TopicSpace } from '../rules/names.ts'
 import { propose, retry } from '../rules/retry.ts'
@@ -31,7 +31,6 @@ interface Entry {
   users: number
   /** Defined once every node has it. */
   binding: BindingRecord | undefined
-  isExact: boolean
 }
 
 interface Request {
@@ -76,7 +75,7 @@ export class HubBindings {
 
   /** Adds a user, which must call `release`. */
   acquire(filter: string): void {
-    const entry = this.#entries.get(filter) ?? { filter, users: 0, binding: undefined, isExact: false }
+    const entry = this.#entries.get(filter) ?? { filter, users: 0, binding: undefined }
     entry.users += 1
     this.#entries.set(filter, entry)
   }
@@ -111,17 +110,16 @@ export class HubBindings {
     }
   }
 
-  /** Called periodically: repeats failed changes, restores bindings that were removed, and follows the feature flag. */
+  /** Called periodically: repeats failed changes, and restores bindings that were removed. */
   repair(): void {
     const { current: metadata } = this.#broker.metadata
     const queue = metadata.queue(this.#space.vhost, this.#name)
     const mayHaveLost = queue !== undefined && metadata.bindingsTo(queue).length !== this.#entries.size
-    const isExact = this.#isExact
     for (const entry of this.#entries.values()) {
       if (entry.users === 0) this.#removeUnused(entry)
       else if (this.#local?.has(entry.filter) === true)
         this.#wasAlone = true // The next check of the quorum binds it.
-      else if ((mayHaveLost && !this.#verify(entry)) || entry.isExact !== isExact) this.#toBind.add(entry)
+      else if (mayHaveLost && !this.#verify(entry)) this.#toBind.add(entry)
     }
     this.#changeSoon()
   }
@@ -134,10 +132,6 @@ export class HubBindings {
     for (const { done } of this.#requests.splice(0)) done({ kind: 'timedOut', subject: this.#name })
     for (const done of this.#whenUnbound.splice(0)) done()
     this.#broker.releaseOwner(this.#ownerId, () => {})
-  }
-
-  get #isExact(): boolean {
-    return hasCapability(this.#broker.metadata.current.featureFlags, 'routesMqttExactly')
   }
 
   get #hasQuorum(): boolean {
@@ -206,7 +200,6 @@ export class HubBindings {
   }
 
   #change(): void {
-    const isExact = this.#isExact
     let [unboundBytes, boundBytes] = [0, 0]
     const excess = this.#toUnbind.findIndex((binding) => {
       unboundBytes += bytesOf(binding)
@@ -218,9 +211,9 @@ export class HubBindings {
     for (const entry of this.#toBind) {
       if (boundBytes >= CHANGE_BYTES_MAX) break
       this.#toBind.delete(entry)
-      if (entry.binding !== undefined && entry.isExact === isExact) continue
+      if (entry.binding !== undefined) continue
       this.#serial += 1 // HUB-2
-      const binding = hubBindingFor(this.#space, this.#name, entry.filter, this.#serial, isExact)
+      const binding = hubBindingFor(this.#space, this.#name, entry.filter, this.#serial)
       bound.set(entry, binding)
       boundBytes += bytesOf(binding)
     }
@@ -230,11 +223,10 @@ export class HubBindings {
     ]
     const ended: Done = (error) => {
       for (const [entry, binding] of bound) {
-        const isKept = error === undefined && entry.users > 0
-        const obsolete = isKept ? entry.binding : binding
-        if (obsolete !== undefined) this.#toUnbind.push(obsolete)
-        if (isKept) Object.assign(entry, { binding, isExact })
-        if (isKept) this.#local?.delete(entry.filter)
+        if (error === undefined && entry.users > 0) {
+          entry.binding = binding
+          this.#local?.delete(entry.filter)
+        } else this.#toUnbind.push(binding)
       }
       if (error !== undefined) this.#toUnbind.push(...unbound)
       this.#isChanging = false

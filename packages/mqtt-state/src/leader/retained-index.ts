@@ -35,7 +35,7 @@ import { LRUCache } from 'lru-cache'
 
 /** The TTL of a retained message in milliseconds. The queue must not expire the message itself, because of RETAINED-1. */
 export const TTL_HEADER = 'x-mqtt-ttl'
-/** The time of expiry by the clock of the publisher's node. Versions before 0.6.0 write and read only this header. */
+/** The time of expiry by the clock of the publisher's node. A stored message can have only this header. */
 export const EXPIRES_AT_HEADER = 'x-mqtt-expires-at'
 /** About half a millisecond of work. */
 const INDEXED_PER_SLICE = 128

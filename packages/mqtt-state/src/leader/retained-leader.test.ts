@@ -15,7 +15,6 @@ function open() {
   const handlers = new Map()
   const metadata = {
     current: {
-      featureFlags: new Set(),
       vhosts: () => [{ name: '/' }, { name: 'empty' }],
       queue: (vhost) => (vhost === '/' ? { uid } : undefined),
       queueByUid: () => ({ state: 'running', leader: 'a' }),
@@ -92,7 +91,7 @@ describe('a fetch', () => {
     expect([fetch(), fetch(9, 1, 9)]).toEqual([[], [undefined, source, undefined]])
   })
 
-  test('without the feature flag takes the expiry from the header of older versions', () => {
+  test('takes the expiry from a stored message that has no TTL header', () => {
     const { add, leader, time, answerOf } = open()
     add('a', 'x', time.wallMs() + 500)
     const expiresAtMs = time.nowMs() + 500
@@ -125,14 +124,6 @@ describe('a fetch', () => {
     opened.state.onRequest = vi.fn(() => change(opened)).mockImplementationOnce(() => {})
     expect(opened.fetch(1)?.map((content) => content?.equals(source))).toEqual(expected)
     expect(opened.state.onRequest).toHaveBeenCalledTimes(2)
-  })
-
-  test('of an older node gets a large message whole', () => {
-    const { add, handlers, answerOf } = open()
-    const { source } = add('a', LARGE)
-    const payload = Buffer.from(JSON.stringify([{ uid, indexes: [1] }]))
-    const [[text]] = JSON.parse(answerOf((done) => handlers.get('mqtt.retained.read')('b', payload, done)).value)
-    expect(text === source.toString('base64')).toBe(true)
   })
 })
 
@@ -207,7 +198,7 @@ test('a fetch of large messages returns only the first ones', () => {
   expect(fetch(1, 2, 3)).toHaveLength(2)
 })
 
-test("an operator's deletion is recorded, and so is the time without the feature flag (RETAINED-5)", () => {
+test("an operator's deletion is recorded (RETAINED-5)", () => {
   const { add, manage, queue, time } = open()
   add('a')
   time.advance(10)
@@ -216,5 +207,4 @@ test("an operator's deletion is recorded, and so is the time without the feature
   manage({ deletes: true })
 
   expect(queue.notes.get('cleared a')).toBe(deletedMs)
-  expect(queue.notes.get('cleared-horizon')).toBe(deletedMs)
 })

@@ -13,7 +13,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { memoryRefusalText, VhostLeases } from '@warren/resources'
 import { expiryOf, longTopicBytes, type RetainedFacts, RetainedIndex, retainedBytes } from './retained-index.ts'
 import { type RetainedLimits, RetainedQuota } from './retained-quota.ts'
@@ -53,15 +53,15 @@ export interface RetainedMatches {
   readonly indexes: readonly LogIndex[]
   /** The range that has further matches. It ends where the queue ended at the first question. */
   readonly rest: IndexRange | undefined
-  /** The end of the store, in the answer to a question without a range. A node before 0.6.0 omits it. */
+  /** The end of the store, in the answer to a question without a range. */
   readonly snapshot?: { readonly upTo: number; readonly stamps: readonly RetainedStamp[] } | undefined
 }
 
 interface ReadQuestion {
   readonly uid: QueueUid
   readonly indexes: readonly LogIndex[]
-  /** The start of the part within each content. Older versions omit and ignore it, and transfer whole contents. */
-  readonly offset?: number
+  /** The start of the part within each content. */
+  readonly offset: number
   /** RETAINED-8. Asks for the remaining time before each content that expires. */
   readonly withTtl?: boolean
 }
@@ -136,16 +136,12 @@ export class RetainedLeader {
 
   /** Fetches the contents of the first indexes from the queue's leader. Undefined stands for a message that is gone. */
   fetch(uid: QueueUid, indexes: readonly LogIndex[], done: Answered<readonly (FetchedMessage | undefined)[]>): void {
-    const { metadata, clock } = this.#dependencies
-    const withTtl = hasCapability(metadata.current.featureFlags, 'convertsRetainedExpiry')
-    this.#parts.askLeader({ uid, indexes, offset: 0, withTtl }, (answers) => {
+    const { clock } = this.#dependencies
+    this.#parts.askLeader({ uid, indexes, offset: 0, withTtl: true }, (answers) => {
       const receivedAtMs = clock.nowMs()
       const withExpiry = (content: Buffer | undefined, at: number): FetchedMessage | undefined => {
         if (content === undefined) return undefined
-        const ttlLeftMs = ttlOf(answers?.[at] ?? '')
-        if (ttlLeftMs !== undefined) return { content, expiresAtMs: receivedAtMs + ttlLeftMs }
-        const expiresMs = expiryOf(content, 0) ?? Number.POSITIVE_INFINITY
-        return { content, expiresAtMs: clock.nowMs() + expiresMs - clock.wallMs() }
+        return { content, expiresAtMs: receivedAtMs + (ttlOf(answers?.[at] ?? '') ?? Number.POSITIVE_INFINITY) }
       }
       const texts = answers?.map((text) => text.slice(text.indexOf(TTL_END) + 1))
       const last = texts?.at(-1)
@@ -204,10 +200,6 @@ export class RetainedLeader {
     if (known !== undefined) return known
     const index = new RetainedIndex(queue, this.#directory, this.#dependencies.clock)
     this.#indexes.set(queue, index)
-    // RETAINED-5. The previous leader may have been of a version that records no cleared topics.
-    const { metadata, clock } = this.#dependencies
-    if (!hasCapability(metadata.current.featureFlags, 'recordsClearedTopics'))
-      index.cleared.raiseHorizon(clock.wallMs())
     const limits = this.#dependencies.config?.retainedLimits
     if (limits !== undefined) this.#quotas.set(index, new RetainedQuota(index, limits, queue.readyCount))
     guardAdmission(queue, (message) => this.#admits(index, message))
@@ -310,8 +302,8 @@ function ttlOf(text: string): number | undefined {
   return end < 0 ? undefined : Number(text.slice(0, end))
 }
 
-function partOf({ source, contentStart, contentEnd }: PeekedMessage, offset: number | undefined): string {
-  const start = contentStart + (offset ?? 0)
-  const end = offset === undefined ? contentEnd : Math.min(contentEnd, start + PART_BYTES)
+function partOf({ source, contentStart, contentEnd }: PeekedMessage, offset: number): string {
+  const start = contentStart + offset
+  const end = Math.min(contentEnd, start + PART_BYTES)
   return source.toString('base64', start, end) + (end < contentEnd ? CONTINUED : '')
 }

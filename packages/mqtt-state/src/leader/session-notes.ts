@@ -28,7 +28,7 @@ export type SessionChange =
   | { readonly kind: 'sent'; readonly packetId: number; readonly index: number }
   | { readonly kind: 'received'; readonly index: number }
   | { readonly kind: 'completed'; readonly packetId: number }
-  /** Every id that the client may still hold is recorded. An older leader ignores this change. */
+  /** Every id that the client may still hold is recorded. */
   | { readonly kind: 'idsKnown' }
 
 type SessionQuestion = { readonly uid: QueueUid; readonly owner: string } & (
@@ -47,8 +47,8 @@ export interface SessionState {
 type SessionAnswer =
   | { readonly kind: 'otherOwner'; readonly generation: number }
   | { readonly kind: 'claimed'; readonly state: SessionState }
-  /** `missing` has the indexes of the `sent` changes that were not recorded (SESSION-4). A node before 0.7.0 omits `lastIndex`. */
-  | { readonly kind: 'written'; readonly missing: readonly number[]; readonly lastIndex?: number }
+  /** `missing` has the indexes of the `sent` changes that were not recorded (SESSION-4). */
+  | { readonly kind: 'written'; readonly missing: readonly number[]; readonly lastIndex: number }
 
 export type SessionNotes = BatchedRequest<SessionQuestion, SessionAnswer>
 

@@ -71,8 +71,6 @@ export type MqttEnd =
   | { readonly kind: 'retainedBacklogLimit'; readonly max: number }
   /** The connection has a will, and earlier wills exceed a publish rate. `limit` is the text that names it. */
   | { readonly kind: 'willRateLimit'; readonly limit: string }
-  /** A topic above 255 bytes needs this feature flag. */
-  | { readonly kind: 'longTopic'; readonly flag: string }
   | SessionError
 
 /** The same object is reused for all deliveries, so it is valid only during the call. */

@@ -26,16 +26,8 @@ test.each(['factories/+/state', '$share/g/factories/+/state'])(
   },
 )
 
-test.each([
-  ['a.b/+', 'a.b.#'],
-  ['1/2/3/4/5/6/7/8', '1.2.3.4.5.6.7.8'],
-  ['1/2/3/4/5/6/7/8/9', '1.2.3.4.5.6.7.8.#'],
-])('without exact routing, a hub binds %s by the key %s', (filter, key) => {
-  expect(hubBindingFor(SPACE, 'hub', filter, 1, false).routingKey).toBe(key)
-})
-
-test('with exact routing, the binding of a hub has its filter', () => {
-  expect(tableToPlain(hubBindingFor(SPACE, 'hub', 'a.b/+', 1, true).arguments)[MQTT_FILTER_ARGUMENT]).toBe('a.b/+')
+test('the binding of a hub has its filter', () => {
+  expect(tableToPlain(hubBindingFor(SPACE, 'hub', 'a.b/+', 1).arguments)[MQTT_FILTER_ARGUMENT]).toBe('a.b/+')
 })
 
 test.each([

@@ -24,8 +24,6 @@ import {
 import type { MqttOptions, MqttSubscription, Qos } from './contract.ts'
 
 const SHARE = '$share/'
-/** A binding of older versions takes a `Map` for each word. */
-const COARSE_WORDS_MAX = 8
 
 /** The client id is part of a queue name. */
 export const MQTT_CLIENT_ID_BYTES_MAX: number = NAME_BYTES_MAX - `${MQTT_SESSION_PREFIX}qos1`.length
@@ -81,25 +79,14 @@ export function exactKey(filter: string, { isSparkplug }: TopicSpace): RoutingKe
   return keyOfLevels(mqttLevels(filter, isSparkplug))
 }
 
-/**
- * `filter` is in the form of `mqttLevels`. Unless `isExact`, the binding is an ordinary one, which every version routes
- * by. Its key then matches at least the routing keys of all matching topics, whose levels may have dots.
- */
-export function hubBindingFor(
-  space: TopicSpace,
-  queue: QueueName,
-  filter: string,
-  serial: number,
-  isExact: boolean,
-): BindingRecord {
-  const words = filter.replaceAll('+', '#').split(/[./]/)
-  const coarse = words.length > COARSE_WORDS_MAX ? [...words.slice(0, COARSE_WORDS_MAX), '#'] : words
+/** `filter` is in the form of `mqttLevels`. */
+export function hubBindingFor(space: TopicSpace, queue: QueueName, filter: string, serial: number): BindingRecord {
   return {
     vhost: space.vhost,
     source: space.exchange,
     destination: { kind: 'queue', name: queue },
-    routingKey: isExact ? keyOfLevels(filter) : (coarse.join('.') as RoutingKey),
-    arguments: plainToTable({ 'x-mqtt-serial': serial, ...(isExact ? { [MQTT_FILTER_ARGUMENT]: filter } : {}) }),
+    routingKey: keyOfLevels(filter),
+    arguments: plainToTable({ 'x-mqtt-serial': serial, [MQTT_FILTER_ARGUMENT]: filter }),
   }
 }
 

@@ -1,7 +1,7 @@
 /** The syntax of topic names and topic filters (MQTT 5.0 §4.7 and §4.8.2). */
 import { MqttError, protocolError, Reason } from './mqtt-error.ts'
 
-/** The length of a routing key is one byte. A longer topic or filter needs a feature flag. */
+/** The length of a routing key is one byte. */
 export const KEY_BYTES_MAX = 255
 /** Matching takes time and stack for each word of a routing key. Mosquitto allows 200 levels. */
 const SEPARATORS_MAX = 255

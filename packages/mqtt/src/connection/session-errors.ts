@@ -48,12 +48,6 @@ export function toMqttError(end: MqttEnd): MqttError {
         `too many wills were published: ${end.limit}; retry later`,
         'countLimit',
       )
-    case 'longTopic':
-      return new MqttError(
-        Reason.topicNameInvalid,
-        `a topic above 255 bytes needs the feature flag ${end.flag}`,
-        'invalidRequest',
-      )
     case 'damagedMessage':
       return new MqttError(
         Reason.unspecifiedError,

@@ -1,5 +1,5 @@
 import { readContentHeader } from '@warren/codec'
-import { FEATURE_FLAG_NAMES, MESSAGE_SELECTORS, REPLY_QUEUE } from '@warren/model'
+import { REPLY_QUEUE } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { openScripted, QUORUM, ScriptedNode, STREAM } from '../../test-support/scripted-node.ts'
 
@@ -69,20 +69,6 @@ describe('subscribing', () => {
     channel.setPrefetch(prefetch, isGlobal)
     client.subscribe(name, spec)
     expect([node.run(), channel.consumerCount]).toMatchObject([[{ kind }], 0])
-  })
-
-  test.each([
-    [{}, SELECTOR, { kind: 'featureFlagDisabled', flag: MESSAGE_SELECTORS.name }],
-    [{}, {}, 'done'],
-    [STREAM, SELECTOR, 'done'],
-  ])("only a queue's selector needs the feature flag (%j, %j)", (table, given, outcome) => {
-    const node = new ScriptedNode(
-      {},
-      FEATURE_FLAG_NAMES.filter((name) => name !== MESSAGE_SELECTORS.name),
-    )
-    node.declare('q', table)
-    node.open().subscribe('q', { usesCredit: true, arguments: given })
-    expect(node.run().at(-1)).toEqual(outcome)
   })
 
   test("a leader's refusal for lack of memory reaches the client, and the consumer is released", () => {

@@ -5,8 +5,6 @@ import { fieldInteger, tableLookup } from '@warren/codec'
 import { type LogIndex, NO_TTL, present, type Result } from '@warren/kernel'
 import {
   CONSUMER_TIMEOUT,
-  flagFor,
-  hasCapability,
   mayMemberReturn,
   QUEUE_TYPES,
   type QueueRecord,
@@ -41,7 +39,7 @@ export interface ConsumerSpec extends StreamConsumerSpec {
   readonly consumerTag: string
   readonly noAck: boolean
   readonly exclusive: boolean
-  /** `setCredit` takes the place of a prefetch limit. Needs the feature flag `PROTOCOL_EXTENSIONS`. */
+  /** `setCredit` takes the place of a prefetch limit. */
   readonly usesCredit?: boolean
   /** Replaces the channel's prefetch limit for this consumer. */
   readonly prefetch?: number | undefined
@@ -270,10 +268,6 @@ export class Consumers implements Holding {
     const priority = checkedPriority(spec, record.vhost)
     const timeoutMs = checkedTimeoutMs(spec, record.vhost)
     if (queue.kind !== 'stream') refuseStreamArguments(spec, record)
-    // The queue's leader applies a selector, and an older one would ignore it.
-    const hasSelector = queue.kind !== 'stream' && tableLookup(spec.arguments, SELECTOR_ARGUMENT) !== undefined
-    if (hasSelector && !hasCapability(this.#scope.broker.metadata.current.featureFlags, 'appliesSelectors'))
-      throw new Refusal({ kind: 'featureFlagDisabled', flag: flagFor('appliesSelectors') })
     if (!allows.globalPrefetch && this.deliveries.globalPrefetch > 0)
       throw new Refusal({ kind: 'globalPrefetchUnsupported', queue: record })
     const options = {

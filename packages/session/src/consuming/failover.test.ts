@@ -29,7 +29,7 @@ test('the connection is closed after 60 seconds without a leader (RESUME-3)', ()
   expect(node.run(10)).toEqual(["closed: the consumer of queue 'far' cannot resume: the queue's leader is unavailable"])
 })
 
-test('the connection is closed if an older leader has given the queue to an exclusive consumer', () => {
+test('the connection is closed if the leader has given the queue to an exclusive consumer', () => {
   const { node, next, loseLeader } = start()
   next.consume = (_options, done) => done({ ok: false, error: { kind: 'exclusiveUse' } })
 
@@ -38,7 +38,7 @@ test('the connection is closed if an older leader has given the queue to an excl
   expect(node.run(500)).toEqual([expect.stringMatching(/^closed: .* another consumer has taken the queue/)])
 })
 
-test('the connection is closed if an older leader has let the queue expire', () => {
+test('the connection is closed if the leader has let the queue expire', () => {
   const { node, loseLeader } = start({}, { 'x-expires': 1000 })
   node.service.commit({ kind: 'deleteQueue', vhost: '/', name: 'far' })
 

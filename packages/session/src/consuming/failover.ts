@@ -127,7 +127,7 @@ function stepWithoutQueue(metadata: Metadata, consumer: Consumer): Step {
   if (isLeaderGone(metadata, consumer)) return { kind: 'cancel', cause: 'leaderUnreachable' }
   if (isReplaced(metadata, record)) return { kind: 'close', problem: 'another client has replaced the queue' }
 
-  // A leader older than 0.5.0 does not wait for suspended consumers.
+  // Such a queue may have ended only because this consumer was away.
   const endsWhenUnused = record.autoDelete || record.settings.expiresMs !== undefined
   return endsWhenUnused
     ? { kind: 'close', problem: 'the queue was deleted meanwhile' }

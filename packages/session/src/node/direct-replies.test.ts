@@ -11,10 +11,9 @@ const replyOf = (bytes: number) => ({ source: Buffer.alloc(3 + bytes), contentSt
 function start() {
   const handlers = new Map()
   const requests: { isAnswered: boolean }[] = []
-  const warn = vi.fn()
   const [a, b] = ['a', 'b'].map((nodeId) => {
     const metadata = {
-      current: { featureFlags: new Set() },
+      current: {},
       handle: (type, handler) => handlers.set(`${nodeId} ${type}`, handler),
       request(node, type, payload, done) {
         const request = { isAnswered: false }
@@ -30,11 +29,10 @@ function start() {
       nodeId,
       metadata,
       secrets: new SeededRandom(1),
-      log: { warn },
     })
   })
   const sizes: number[] = []
-  return { a, b, requests, warn, sizes, address: a.open((_source, from, to) => sizes.push(to - from)) }
+  return { a, b, requests, sizes, address: a.open((_source, from, to) => sizes.push(to - from)) }
 }
 
 test('a reply of up to 1 MiB reaches a requester on another node', () => {
@@ -46,16 +44,6 @@ test('a reply of up to 1 MiB reaches a requester on another node', () => {
   expect(requests).toEqual([{ isAnswered: true }])
 })
 
-test("during an upgrade, a larger reply is delivered only on the requester's node", () => {
-  const { a, b, address, sizes, warn } = start()
-
-  b.deliver([address], replyOf(MIB + 1))
-  expect(sizes).toEqual([])
-  expect(warn).toHaveBeenCalledWith('direct reply dropped', expect.objectContaining({ bytes: MIB + 1 }))
-
-  a.deliver([address], replyOf(MIB + 1))
-  expect(sizes).toEqual([MIB + 1])
-})
 
 test('another node can ask whether the requester is still connected', () => {
   const { a, b, address } = start()

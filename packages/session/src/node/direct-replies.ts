@@ -9,7 +9,6 @@ import { answerPeers, askPeer, BYTES_PAYLOAD, type MetadataAccess, NO_PAYLOAD, t
 import {
   type Brand,
   fail,
-  type Log,
   type MessageRef,
   type NodeId,
   ok,
@@ -17,7 +16,6 @@ import {
   type Refusals,
   type Secrets,
 } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { FlowGate } from '@warren/resources'
 import { copyContent, STABLE_CONTENT_BYTES_MIN } from './copy-content.ts'
 import { randomName } from './random-name.ts'
@@ -54,7 +52,6 @@ export class DirectReplies {
   readonly #nodeId: NodeId
   readonly #metadata: MetadataAccess
   readonly #secrets: Secrets
-  readonly #log: Log
   readonly #refusals: Refusals
   readonly #sinks = new Map<string, ReplySink>()
   readonly #large: LargeReplies
@@ -63,13 +60,11 @@ export class DirectReplies {
     readonly nodeId: NodeId
     readonly metadata: MetadataAccess
     readonly secrets: Secrets
-    readonly log: Log
     readonly refusals: Refusals
   }) {
     this.#nodeId = options.nodeId
     this.#metadata = options.metadata
     this.#secrets = options.secrets
-    this.#log = options.log
     this.#refusals = options.refusals
     this.#large = new LargeReplies({
       metadata: options.metadata,
@@ -141,13 +136,8 @@ export class DirectReplies {
     }
 
     const isLarge = contentEnd - contentStart > REMOTE_BYTES_MAX
-    const isSplit = isLarge && hasCapability(this.#metadata.current.featureFlags, 'sendsLargeReplies')
-    if (isSplit || this.#large.hasWaiting(node, name)) return this.#large.send(node, name, sharedCopy())
-    if (isLarge) {
-      this.#log.warn('direct reply dropped', { reason: 'too large for another node', bytes: contentEnd - contentStart })
-      this.#refusals.record({ cause: 'messageTooLarge', outcome: 'drop', detail: 'a direct reply to another node' })
-      return undefined
-    }
+    if (isLarge || this.#large.hasWaiting(node, name)) return this.#large.send(node, name, sharedCopy())
+
     const payload = Buffer.concat([
       Buffer.from([name.length]), // A valid address is ASCII and shorter than 256 bytes.
       Buffer.from(name),

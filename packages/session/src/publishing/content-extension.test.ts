@@ -64,15 +64,6 @@ test('an extension survives tracing and a move', async () => {
   expect(cluster.spans).not.toEqual([])
 })
 
-test('an extension is not stored until the feature flag is enabled', async () => {
-  const { cluster, client } = await start()
-  const flags = cluster.node('c').metadata.current.featureFlags as Set<string>
-  flags.delete('protocol_extensions')
-  await client.publish('q', 'm', { extension })
-  await client.subscribe('q')
-  expect(await client.take()).toMatchObject([{ body: 'm', extension: '' }])
-})
-
 test.each(['a', 'b', 'c'])(
   'a consumer on %s learns the remaining TTL, including a wait for its output',
   async (node) => {

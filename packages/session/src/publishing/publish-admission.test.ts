@@ -1,6 +1,6 @@
 import { contentBitsOffset, copyBody, plainToTable } from '@warren/codec'
 import { WORK } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, FORWARDER_PROPERTY, REPLY_QUEUE, SCHEDULE_QUEUE, WARREN_0_4 } from '@warren/model'
+import { FORWARDER_PROPERTY, REPLY_QUEUE, SCHEDULE_QUEUE } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { openScripted, ScriptedNode, STREAM } from '../../test-support/scripted-node.ts'
 import { contentOf } from '../../test-support/scripted-queue.ts'
@@ -171,17 +171,14 @@ test('a large message keeps its body when BCC is removed', () => {
   expect(bodies).toEqual([body])
 })
 
-test.each([[true], [false]])('many BCC keys are stored in full only if all nodes can read them: %s', (isEnabled) => {
-  const node = new ScriptedNode(
-    {},
-    FEATURE_FLAG_NAMES.filter((name) => isEnabled || name !== WARREN_0_4.name),
-  )
+test('many BCC keys are stored in full', () => {
+  const node = new ScriptedNode()
   node.declare()
   const keys = Array.from({ length: 20 }, (_, n) => String(n).padEnd(200, 'k'))
 
   node.open().publish({ headers: { BCC: keys } })
 
-  expect(node.published[0].headBytes > 20 * 200).toBe(isEnabled)
+  expect(node.published[0].headBytes).toBeGreaterThan(20 * 200)
 })
 
 test('headers with a value of an unknown type are refused with that cause', () => {

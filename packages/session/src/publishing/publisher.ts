@@ -15,18 +15,8 @@ import {
   SplitPublish,
   UnopenedQueues,
 } from '@warren/broker'
-import {
-  contentBitsOffset,
-  contentFramesEnd,
-  EXTENSION_NONE,
-  extensionKind,
-  FRAME_HEAD_BYTES,
-  PropertyScan,
-  PUBLISH_MANDATORY,
-  readU32,
-} from '@warren/codec'
+import { contentBitsOffset, FRAME_HEAD_BYTES, PropertyScan, PUBLISH_MANDATORY, readU32 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import { isTransitFull, type Lease } from '@warren/resources'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
@@ -195,8 +185,7 @@ export class ChannelPublisher implements Publisher {
     return interceptIncoming(this.#scope.broker, { isImpersonator }, source, start, end)
   }
 
-  #publish(source: Buffer, start: number, bits: number, contentEnd: number, following?: FollowingInput): void {
-    const end = extensionKind(source, contentEnd) === EXTENSION_NONE ? contentEnd : this.#storedEnd(source, contentEnd)
+  #publish(source: Buffer, start: number, bits: number, end: number, following?: FollowingInput): void {
     try {
       const scan = this.#properties
       const header = bits + 2
@@ -278,11 +267,6 @@ export class ChannelPublisher implements Publisher {
     scope.host.waitAtGate(gate)
     scope.awaitTurn(this.#publishLater(source, start, end, 0), end - start, gate, 'transit') // TRANSIT-3
     return true
-  }
-
-  #storedEnd(source: Buffer, end: number): number {
-    const { featureFlags } = this.#scope.broker.metadata.current
-    return hasCapability(featureFlags, 'storesExtensions') ? end : contentFramesEnd(source, end)
   }
 
   /** Retries the publish until the refusal is based on current metadata and permissions, and then throws. */

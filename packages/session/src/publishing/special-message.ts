@@ -32,12 +32,11 @@ import {
   readU32,
   rewriteContent,
 } from '@warren/codec'
-import { keysOfShortHead, MessageRef, NO_TTL } from '@warren/kernel'
+import { MessageRef, NO_TTL } from '@warren/kernel'
 import {
   deliverAtProblem,
   futureDeliveryTime,
   type HeadersSource,
-  hasCapability,
   headersAfterDelay,
   heldMessage,
   isRetaining,
@@ -174,10 +173,7 @@ export function examinedMessage(
     const changed = changedContent(scope, source, start, end, changes)
     message.begin(changed, 0, changed.length, isPersistent, bodyBytes, priority, ttlMs)
   }
-  if (hiddenKeys.length > 0) {
-    const mayBeLong = hasCapability(scope.broker.metadata.current.featureFlags, 'storesLongHeads')
-    message.hideKeys(mayBeLong ? hiddenKeys : keysOfShortHead(hiddenKeys), mayBeLong)
-  }
+  if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys, true)
   return message as CheckedMessage
 }
 
@@ -254,9 +250,7 @@ export function examineMessage(
     : undefined
   shownHeaders = trace?.ownHeaders ?? shownHeaders
   const changes = replyTo === undefined && shownHeaders === undefined ? undefined : { headers: shownHeaders, replyTo }
-  // An older node delivers the message at once, and a delay must not depend on the node that the publisher reaches.
-  const mayWait =
-    (found & HAS_DELIVERY_TIME) !== 0 && hasCapability(broker.metadata.current.featureFlags, 'appliesDeliveryTimes')
+  const mayWait = (found & HAS_DELIVERY_TIME) !== 0
   const deliveryTimeMs = mayWait ? futureDeliveryTime(headersOf(source, start), broker.clock.wallMs()) : undefined
   return { source, start, end, changes, targets, extraKeys, replyNames, hiddenKeys, delayMs, deliveryTimeMs, trace }
 }
@@ -285,7 +279,7 @@ export function heldCopy(
   const names = queues.map(({ name }) => name)
   const held = heldMessage({ ...address, headers: headersOf(source, start), hiddenKeys }, names, dueMs)
   const schedule = scheduleQueue(scope)
-  const headers = [...held.headers, queueUidsHeader(schedule.record.uid, queues)] // An older node removes it too.
+  const headers = [...held.headers, queueUidsHeader(schedule.record.uid, queues)]
   const writer = rewritten(source, start, end, { ...held, headers })
 
   const message = new MessageRef()
@@ -335,14 +329,13 @@ export function publisherTags({ host, broker }: ChannelScope): readonly string[]
  * `queues` are the targets that the message names. They are unknown unless it is for the default exchange.
  */
 export function scheduled(scope: ChannelScope, message: ExaminedMessage): ExaminedMessage & Pick<HeldCopy, 'queues'> {
-  const { current: metadata } = scope.broker.metadata
   const schedule = scheduleQueue(scope)
   const isDirect = contentExchange(message.source, message.start) === ''
   const queues = isDirect ? message.targets.map(({ record }) => record) : []
   const routingKey = contentRoutingKey(message.source, message.start)
   const named = queues.find(({ name, former }) => [name, ...(former?.names ?? [])].some((each) => each === routingKey))
-  // HELD-1. An older node would pass the header on to consumers.
-  const hasUid = named !== undefined && hasCapability(metadata.featureFlags, 'tracksDelayedMessages')
+  // The uid lets the message follow a rename of its queue (HELD-1).
+  const hasUid = named !== undefined
 
   const given = message.changes?.headers ?? headersOf(message.source, message.start)
   const headers = [...withoutHoldingHeaders(given), ...(hasUid ? [queueUidsHeader(schedule.record.uid, [named])] : [])]

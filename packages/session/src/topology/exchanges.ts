@@ -2,14 +2,7 @@
 import { permissionsToReadExchange } from '@warren/auth'
 import type { FieldTable } from '@warren/codec'
 import type { ExchangeName, RoutingKey } from '@warren/kernel'
-import {
-  type BindingDestination,
-  entityText,
-  exchangeDeclarer,
-  isExchangeType,
-  isReservedName,
-  stripLineBreaks,
-} from '@warren/model'
+import { type BindingDestination, entityText, isExchangeType, isReservedName, stripLineBreaks } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import type { Grant } from '../requests/grants.ts'
@@ -54,7 +47,6 @@ export function declareExchange(scope: ChannelScope, spec: ExchangeSpec, done: (
     grants.authorize('configure', 'exchange', name) // RabbitMQ reports a missing permission first.
     throw new Refusal({ kind: 'reservedPrefix', entity: 'exchange', name })
   }
-  const by = exchangeDeclarer(metadata.featureFlags, user)
   scope.change(
     () =>
       grants.authorizeCommand({
@@ -66,7 +58,7 @@ export function declareExchange(scope: ChannelScope, spec: ExchangeSpec, done: (
         autoDelete,
         internal,
         arguments: spec.arguments,
-        ...by,
+        user,
       }),
     entityText({ entity: 'exchange', name, vhost }),
     done,

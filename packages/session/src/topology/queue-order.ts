@@ -7,7 +7,7 @@
  */
 import type { QueueHandle } from '@warren/broker'
 import type { QueueUid } from '@warren/kernel'
-import { entityText, hasCapability, hasPriorities, isReservedName, isStream, type QueueRecord } from '@warren/model'
+import { entityText, hasPriorities, isReservedName, isStream, type QueueRecord } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from '../requests/channel-scope.ts'
 import { virtualTopicOf } from './activemq-names.ts'
@@ -24,8 +24,6 @@ export function findUngrouped(
   targets: readonly QueueHandle[],
 ): QueueUid | undefined {
   const { current: metadata } = scope.broker.metadata
-  // An older leader would cancel the consumers that have a selector.
-  if (!hasCapability(metadata.featureFlags, 'groupsJmsMessages')) return undefined
   if (scope.broker.metadata.servesAlone) return undefined // ACTIVEMQ-3
   for (const { record } of targets) {
     const queue = metadata.queueByUid(record.uid) // The handle of a former leader keeps an outdated record.

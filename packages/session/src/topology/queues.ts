@@ -5,9 +5,7 @@ import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
   checkQueueArguments,
-  declarer,
   entityText,
-  hasCapability,
   isReservedName,
   QUEUE_TYPES,
   type QueueRecord,
@@ -97,9 +95,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
   if (serverNamed && !QUEUE_TYPES[queueType].allows.serverNaming)
     throw new Refusal({ kind: 'serverNamedQueue', queueType })
   if (isReservedName(given)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name: given })
-  // An older node ignores the prefix, and a name must not depend on the node that the client reaches.
-  const usesPrefix = serverNamed && hasCapability(metadata.featureFlags, 'appliesNamePrefixes')
-  const prefix = usesPrefix ? namePrefixOf(typed) : undefined
+  const prefix = serverNamed ? namePrefixOf(typed) : undefined
   const name = (serverNamed ? scope.generatedQueueName(prefix) : given) as QueueName // The model validates it.
   const command: TopologyCommand = {
     kind: 'declareQueue',
@@ -108,10 +104,10 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     durable: spec.durable && !exclusive,
     autoDelete: spec.autoDelete,
     connection: host.ownerId,
-    ...declarer(metadata.featureFlags, host.user),
+    user: host.user,
     exclusive,
     serverNamed,
-    arguments: usesPrefix ? typed.filter((entry) => entry.name !== NAME_PREFIX) : typed,
+    arguments: serverNamed ? typed.filter((entry) => entry.name !== NAME_PREFIX) : typed,
     leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
     mirrors: [],
   }

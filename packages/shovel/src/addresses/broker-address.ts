@@ -37,7 +37,7 @@ interface Amqp10Wishes {
   readonly hostname: string
   readonly containerId: string | undefined
   readonly idleMs: number | undefined
-  /** Names an option that cannot take effect. Earlier releases stored such addresses, so they stay valid. */
+  /** Names an option that cannot take effect. Stored addresses can have one, so it is no error. */
   readonly ignoredOption: string | undefined
 }
 
@@ -143,7 +143,7 @@ function parse(text: string, vhostWithout: string): BrokerAddress {
   const { given, ...options } = readOptions(query, scheme === 'amqps')
   const text10 = (name: string): string | undefined => (given.has(name) ? decoded(given.get(name) ?? '') : undefined)
   const hostname = text10('hostname')
-  // Older versions ignore the option when they check the user's access to the virtual host.
+  // The option can name a virtual host, to which the user's access would not be checked.
   if (host === '' && hostname !== undefined) throw new Refusal('hostname_requires_host')
   const named = vhostOf(path)
   const vhost = named ?? vhostWithout

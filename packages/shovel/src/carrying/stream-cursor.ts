@@ -18,7 +18,7 @@ export interface StreamPosition {
   readonly offset?: number
   /** With `offset`: the time of the last delivery. All messages before `offset` were written by then. */
   readonly timeMs: number
-  /** A recent delivery, by which the next run recognises the stream (SHOVEL-13). Older versions omit it. */
+  /** A recent delivery, by which the next run recognises the stream (SHOVEL-13). A stored position can lack it. */
   readonly sample?: { readonly offset: number; readonly hash: number } | undefined
 }
 

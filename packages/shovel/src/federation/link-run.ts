@@ -36,7 +36,7 @@ export type FederationLinkStatus = {
   readonly sinceMs: number
   /** Without credentials. */
   readonly uri: string
-  /** Absent unless the link runs, and from an older node. */
+  /** Absent unless the link runs. */
   readonly traffic?: LinkTraffic
 }
 

@@ -37,8 +37,7 @@ type ShovelOrigin =
   | { readonly kind: 'address'; readonly address: string }
 
 /**
- * Key of the settings of `OnDemand` in a parameter. Only a migration sets it: validation rejects it from operators, and
- * older nodes ignore it and consume permanently.
+ * Key of the settings of `OnDemand` in a parameter. Only a migration sets it: validation rejects it from operators.
  */
 export const ON_DEMAND = 'src-on-demand'
 
@@ -50,7 +49,7 @@ export interface OnDemand {
   readonly mayExpire: boolean
 }
 
-/** Key of the settings of `KeepProtocol`. As with `ON_DEMAND`, only a migration sets it, and older nodes ignore it. */
+/** Key of the settings of `KeepProtocol`. As with `ON_DEMAND`, only a migration sets it. */
 export const KEEP_PROTOCOL = 'keep-protocol'
 
 /** Each message is published with AMQP 1.0 if it was first published with it. Both brokers must serve both protocols. */
@@ -313,7 +312,7 @@ function objectOf(value: Json | undefined): JsonObject {
 }
 
 function propertiesOf(value: JsonObject): BasicProperties {
-  // Earlier releases stored timestamps that cannot be encoded.
+  // A stored shovel can have a timestamp that cannot be encoded.
   const { timestamp } = value
   const valid = timestamp === undefined ? value : { ...value, timestamp: Math.floor(Number(timestamp)) }
   return Object.fromEntries(Object.entries(valid).map(([name, field]) => [PROPERTIES[name]?.[0] ?? name, field]))

@@ -13,7 +13,7 @@
  * the standby site is known to have is stored too, and a forced promotion discards all later ones (decision 0069).
  */
 import { parseJson } from '@warren/kernel'
-import { type HistoryPoint, hasCapability, type Metadata, type ParameterRecord, SHOVEL_PROGRESS } from '@warren/model'
+import { type HistoryPoint, type Metadata, type ParameterRecord, SHOVEL_PROGRESS } from '@warren/model'
 import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import { hash } from './owner-of.ts'
 
@@ -52,7 +52,7 @@ interface Checkpoint extends StreamPosition {
 interface Stored {
   /** A hash. */
   readonly definition?: number
-  /** Older versions omit them. */
+  /** Absent in the progress that an old release has stored. */
   readonly sources?: readonly number[]
   readonly left?: number
   readonly stream?: Checkpoint
@@ -178,7 +178,6 @@ export function progressOf(
   definition: Definition,
   progress: Progress,
 ): ParameterRecord | undefined {
-  if (!hasCapability(metadata.featureFlags, 'storesShovelProgress')) return undefined
   const place = { ...shovel, component: SHOVEL_PROGRESS }
   const value = encodeProgress(metadata.parameter(place)?.value, definition, progress, metadata)
   return value === undefined ? undefined : { ...place, value }

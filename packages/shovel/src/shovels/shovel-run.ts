@@ -172,7 +172,7 @@ export class ShovelRun {
     const isLocal = basic !== undefined && basic.address.host === undefined
     this.#mayBeStream = !(isLocal && this.#owner.isLocalQueue(basic.address.vhost, queue))
 
-    // Until the feature flag is enabled, a merge adds a shovel before its position.
+    // The position may have been stored since the shovel was created on this node.
     const stored = this.#owner.stored()
     this.#start = stored.start ?? this.#start
     let position = this.#stream ?? stored.stream

@@ -23,8 +23,8 @@ interface ShovelOwner {
   readonly watchRelease?: WatchRelease | undefined
   stored(): Progress
   isLocalQueue(vhost: string, name: string): boolean
-  /** False until the feature flag is enabled. */
-  canStore(): boolean
+  /** False for a static shovel on a node that has no file for positions. */
+  readonly canStore: boolean
   /** Called at the times of SHOVEL-7, also after `stop`. Calls `settled` when the write has succeeded or failed. */
   progressed(progress: Progress, settled: () => void): void
   /** Called when the shovel has moved all the messages that it was meant to. */
@@ -64,7 +64,7 @@ export class Shovel {
           stored: owner.stored,
           isLocalQueue: owner.isLocalQueue,
           ensureStored: async (progress) => {
-            const isMissing = (): boolean => owner.canStore() && !owner.stored().stream
+            const isMissing = (): boolean => owner.canStore && !owner.stored().stream
             if (isMissing()) await new Promise<void>((resolve) => owner.progressed(progress, resolve))
             return !isMissing()
           },

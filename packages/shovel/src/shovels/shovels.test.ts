@@ -1,8 +1,8 @@
 import { Code, fieldsOf } from '@warren/amqp10'
 import { plainToTable } from '@warren/codec'
-import { SHOVEL, SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
-import { describe, expect, test, vi } from 'vitest'
-import { allFlagsExcept, currentCluster, hare, mole } from '../../../model/src/metadata.arbitrary.ts'
+import { SHOVEL, SHOVEL_PROGRESS } from '@warren/model'
+import { describe, expect, test } from 'vitest'
+import { currentCluster, hare, mole } from '../../../model/src/metadata.arbitrary.ts'
 import { queueDeclared } from '../../test-support/peers/basic-peer.ts'
 import { PeerNetwork } from '../../test-support/peers/peer-network.ts'
 import {
@@ -364,13 +364,6 @@ describe('progress (SHOVEL-7)', () => {
 
     await node.define({ 'src-uri': 'amqp://' })
     expect(node.shovels.list()).toMatchObject([{ state }])
-  })
-
-  test('until the feature flag is enabled, a shovel runs and stores nothing', async () => {
-    const saveProgress = vi.fn()
-    const node = await new Node({ saveProgress }, currentCluster([hare], allFlagsExcept(SHOVEL_PROGRESS_FLAG))).define()
-    expect(node.shovels.list()).toMatchObject([{ state: 'running' }])
-    expect(saveProgress).not.toHaveBeenCalled()
   })
 })
 

@@ -3,7 +3,7 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { hasCapability, isStream, type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
+import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
@@ -139,7 +139,7 @@ export class Shovels {
         ...decodeProgress(staticProgress?.get(name), definition, metadata()),
         left: this.#staticLeft.get(name),
       })
-      const canStore = (): boolean => staticProgress !== undefined
+      const canStore = staticProgress !== undefined
       const isLocalQueue = this.#isLocalQueue
       const owner = { tally: new Tally(), watchRelease, stored, isLocalQueue, canStore, progressed, done }
       this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
@@ -163,7 +163,7 @@ export class Shovels {
       watchRelease: this.#options.watchRelease,
       stored: () => storedProgress(metadata(), parameter, definition),
       isLocalQueue: this.#isLocalQueue,
-      canStore: () => hasCapability(metadata().featureFlags, 'storesShovelProgress'),
+      canStore: true,
       progressed: (current, settled) => {
         // A shovel that was deleted and defined again has another record, even if its value is the same.
         const isDefined = metadata().parameter(parameter) === parameter || this.#running.get(key)?.shovel === shovel
@@ -177,7 +177,7 @@ export class Shovels {
   }
 }
 
-/** Identifies the position that an older version has stored for a static shovel. */
+/** Identifies the position of a static shovel that was stored without `sources`. */
 function sourceOf({ source, static: fixed }: ShovelSettings): string {
   const { origin, addresses } = source
   const name = origin.kind === 'queue' ? origin.queue : origin.kind === 'address' ? origin.address : ''
@@ -200,13 +200,12 @@ type CarriedCounts = {
   readonly uncertain: number
   readonly open: number
   readonly samples: readonly BodySample[]
-  /** Older nodes report none of the following. */
-  readonly confirmedOverAmqp10?: number
+  readonly confirmedOverAmqp10: number
   /** See `SourceCount`. */
-  readonly consumed?: number
-  readonly expired?: number
-  readonly vanished?: number
-  readonly isInDoubt?: boolean
+  readonly consumed: number
+  readonly expired: number
+  readonly vanished: number
+  readonly isInDoubt: boolean
 }
 
 /** The report is JSON, because other nodes request it. */

@@ -1,7 +1,7 @@
 /** An application restarts, and continues after the stored sequence, while messages of its earlier run are delayed. */
 import { DiskFullError } from '@warren/kernel'
 import { publishFrame, sized, u8, u32 } from '@warren/testkit/streams'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
@@ -103,19 +103,6 @@ test('a declaration that a full disk delays is refused in the end, and succeeds 
 
   for (const disk of [streams, directory]) disk.bytesMax = Number.POSITIVE_INFINITY
   expect(await client.request('declarePublisher', u8(1), 'p', 's')).toEqual({ code: Code.ok })
-})
-
-test('a publisher that was declared before the feature flag was enabled is fenced afterwards (PUBLISHER-3)', async () => {
-  const { cluster } = await withStream({ nodes })
-  const { featureFlags } = cluster.node('b').metadata.current
-  const withoutFlags = vi.spyOn(featureFlags, 'has').mockReturnValue(false)
-  const earlier = await declare(cluster, 'b')
-  expect(await earlier.publish(0, entries(1))).toEqual([1])
-  withoutFlags.mockRestore()
-
-  const later = await declare(cluster, 'c')
-  expect(await earlier.publish(0, [[2, sized('stale')]])).toEqual([[2, Code.streamNotAvailable]])
-  await expectContinuation(later)
 })
 
 test('a client that queries its sequence first is refused if the stream stores more before its declaration', async () => {

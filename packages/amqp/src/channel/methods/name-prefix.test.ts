@@ -1,5 +1,4 @@
 import { plainToTable } from '@warren/codec'
-import { WARREN_0_6 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { queueDeclare } from '../../../test-support/test-client.ts'
@@ -41,10 +40,4 @@ test.each([
 ])('%s may not use the prefix %j', async (user, prefix, error) => {
   const { client } = await open(user)
   expect(await client.refusal(1, queueDeclare('', prefixed(prefix)))).toMatch(error)
-})
-
-test('until the feature flag is enabled the prefix has no effect, as on an older node', async () => {
-  const { cluster, client } = await open()
-  cluster.node('a').metadata.current.featureFlags.delete(WARREN_0_6.name)
-  expect(await client.declareQueue(1, '', prefixed('replies'))).toMatch(/^amq\.gen-/)
 })

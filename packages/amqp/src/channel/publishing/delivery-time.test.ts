@@ -1,5 +1,5 @@
 import { longstr, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
-import { SCHEDULE_QUEUE, WARREN_0_6 } from '@warren/model'
+import { SCHEDULE_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, exchangeDeclare, type TestClient } from '../../../test-support/test-client.ts'
@@ -151,11 +151,4 @@ test("a publisher cannot set the headers that keep a waiting message's address",
   expect(due.method.exchange).toBe('')
   expect(tableToPlain(due.properties.headers)).toEqual(inOneSecond)
   expect(others).toEqual([])
-})
-
-test('until the feature flag is enabled the header has no effect, as on an older node', async () => {
-  const { cluster, consumer, publish, inOneSecond } = await open()
-  cluster.node('a').metadata.current.featureFlags.delete(WARREN_0_6.name)
-  publish(inOneSecond)
-  expect(await receivers(consumer)).toEqual(['classic', 'q1', 'q2'])
 })

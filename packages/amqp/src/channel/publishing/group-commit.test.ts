@@ -323,14 +323,3 @@ test('a temporary queue does not store the decision', async () => {
   expect((await (await begin([1], ['replies'])).client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
   expect(recordOf(COMMIT_QUEUE)).toBeDefined()
 })
-
-test('until its feature flag is enabled, a commit sends nothing to the stream', async () => {
-  const { cluster, begin, join } = await open()
-  const { client } = await begin([1], ['out'])
-  const { featureFlags } = cluster.node('a').metadata.current
-  vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== 'atomic_group_commits')
-  const requests = vi.spyOn(cluster.node('c').broker.streamGroups, 'request')
-  expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
-  client.vanish()
-  expect([requests.mock.calls, await (await join('b')).bodies()]).toEqual([[], 'b! c! d!'])
-})
