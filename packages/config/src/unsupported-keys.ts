@@ -19,7 +19,7 @@ interface Hazard {
   readonly harmless?: RegExp
   /** Absent: the restriction applies to every configuration. */
   readonly applies?: (config: Config, key: string, value: string) => boolean
-  /** Releases up to 0.6.1 start with the Erlang form of the setting, so that form only causes a warning. */
+  /** Existing installations can have the Erlang form of the setting, so that form only causes a warning. */
   readonly allowsErlangForm?: true
   /** Completes "ignoring it would ...". */
   readonly consequence: string

@@ -70,7 +70,7 @@ export function findDataVolume(
   }
 }
 
-/** `former` is the directory of images up to 0.3.0. `candidates` are all folders that may have the node's data. */
+/** `former` is the directory in which older images kept the data. `candidates` are all folders that may have the node's data. */
 function choose(
   wanted: string,
   former: string,

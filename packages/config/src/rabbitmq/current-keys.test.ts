@@ -93,7 +93,7 @@ test.each([
   expect(warnings(`${key} = ${other}`)).toEqual([expect.stringContaining(`not applied: ${key}.`)])
 })
 
-test('a low limit in its Erlang form only causes a warning, as in 0.6.1', () => {
+test('a low limit in its Erlang form only causes a warning', () => {
   const environment = { RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '-rabbit channel_tx_message_max 100' }
   for (const given of [{ environment }, advanced('{rabbit, [{channel_tx_message_max, 100}]}')])
     expect(warnings(given)).toEqual([expect.stringContaining('not applied: rabbit.channel_tx_message_max')])

@@ -3,7 +3,7 @@
  * configuration check and ctl all use this result. It imports little, because ctl loads it at every start.
  *
  * SERVICE-1 Flags override variables, which override `rabbitmq-env.conf`, which overrides the installation's paths.
- * SERVICE-2 An upgrade changes neither the node's name, nor its data directory, cookie or plugins. Up to 0.6.1, the unit's
+ * SERVICE-2 An upgrade changes neither the node's name, nor its data directory, cookie or plugins. An older unit's
  * flags overrode the variables, and the files beside the main file were not read. The first start on such data lists
  * the settings that would now change one of the four. They stay ignored until the operator removes them from the list.
  */
@@ -121,7 +121,7 @@ export function nodeFilesOf(command: ServiceCommand, sources: ServiceSources, in
   }
 }
 
-/** The flags that the unit of 0.6 had in place of `--service`. */
+/** The flags that an older unit had in place of `--service`. */
 function formerCommandOf(
   command: ServiceCommand,
   installation: Installation,

@@ -91,7 +91,7 @@ export const LIMIT_SETTINGS = {
     key: 'quorum_queue.initial_cluster_size',
     type: wholeNumber(1, COUNT_MAX, 5),
     defaultText: '3',
-    text: 'The number of replicas of a new quorum queue without `x-quorum-initial-group-size`, if it is declared through this node. Applies once the feature flag `warren_0.4.0` is enabled.',
+    text: 'The number of replicas of a new quorum queue without `x-quorum-initial-group-size`, if it is declared through this node.',
   }),
   defaultPrefetch: single({
     key: 'default_consumer_prefetch.count',

@@ -14,7 +14,6 @@ import type { CtlRun } from '../run/ctl-run.ts'
 import { commandFailed } from '../run/node-request.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
-import { usageReasonOf } from '../spec/usage-reason.ts'
 import { BackupFileWriter, BadBackupFile, BLOCK_BYTES_MAX, decompressBlock, readBlocks } from './backup-file.ts'
 import { type BackupOutput, openOutput } from './backup-output.ts'
 import { RateLimit } from './rate-limit.ts'
@@ -77,7 +76,7 @@ async function backUpTo(file: string, options: ExecuteOptions, run: CtlRun): Pro
   }
 }
 
-/** The node records the time of a complete backup for monitoring. Version 0.2.0 does not, and names no `scope`. */
+/** The node records the time of a complete backup for monitoring. */
 async function reportWritten(summary: Facts, options: ExecuteOptions, run: CtlRun): Promise<readonly Json[]> {
   const { scope } = summary
   if (typeof scope !== 'string' || factList(summary, 'skipped_queues').length > 0) return []
@@ -187,7 +186,7 @@ function explained(outcome: Extract<Outcome, { ok: false }>, command: string, ad
       `Error:\nthe ${command} failed: the connection to the node was lost. ${advice}`,
     )
   }
-  const reason = usageReasonOf(error)
+  const reason = error.kind === 'commandFailed' ? error.reason : undefined
   if (reason === 'invalidOptions')
     return commandFailed(
       EXIT_UNAVAILABLE,

@@ -57,7 +57,7 @@ test("status has RabbitMQ's sections", () => {
     expect(text.split('\n')).toContain(line)
 })
 
-test('status lists memory by use, unless an older node reports none', () => {
+test('status lists memory by use, if the node reports any', () => {
   const memory_by_use = { input: { bytes: 2_000_000, limit: 50_000_000 } }
   expect(statusText({ ...FACTS, memory_by_use }, 'mb', { isTerminal: false })).toMatch(
     /\nMemory by use:\ninput: 2(\.0)? mb of 50(\.0)? mb\n/,

@@ -84,7 +84,6 @@ function memoryLines(facts: Facts, amount: (bytes: number) => string): string[] 
   ]
 }
 
-/** Older nodes report no uses. */
 function useLines(uses: Facts, amount: (bytes: number) => string): string[] {
   const lines = Object.keys(uses).map((name) => {
     const use = factsBelow(uses, name)

@@ -79,7 +79,7 @@ test('what is not there cannot be enabled, and what is cannot be disabled', asyn
 test('enabling the event exchange fails if no node can apply it', async () => {
   const argv = ['-q', 'enable', 'rabbitmq_event_exchange']
   expect(await plugins([...argv, '--offline'])).toEqual([69, expect.stringContaining('against a running node')])
-  // NODE answers like an older release, which ignores the request.
+  // NODE ignores the request.
   expect(await plugins(argv)).toEqual([70, expect.stringContaining('plugins_not_found')])
 })
 

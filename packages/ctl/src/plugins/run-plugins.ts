@@ -133,7 +133,7 @@ async function change(
   }
   const before = installed.plugins.map(({ name }) => name)
   const after = installedBy(answer.value, invocation.node, run).plugins.map(({ name }) => name)
-  // An older node ignores the options.
+  // The node ignores a plugin that its release lacks.
   const ignored = [...enable.filter((name) => !after.includes(name)), ...disable.filter((name) => after.includes(name))]
   if (ignored.length > 0) return notFound(ignored)
   const changes = [
@@ -220,10 +220,7 @@ function installedBy(value: Json | undefined, node: string, run: PluginRun): Ins
   }
   const names = factList(value, 'plugins')
   const plugins = ALL_PLUGINS.filter(({ name }) => names.includes(name))
-  // A node before 0.6.0 does not report which plugins were enabled by name.
-  const listed =
-    'listed' in value ? factList(value, 'listed') : plugins.filter((one) => !one.isImplicit).map(({ name }) => name)
-  return { plugins, listed, version: factText(value, 'version'), isRunning: true }
+  return { plugins, listed: factList(value, 'listed'), version: factText(value, 'version'), isRunning: true }
 }
 
 function listText(

@@ -8,7 +8,6 @@ import { insteadOf } from '../commands/absent-commands.ts'
 import { type CtlProcess, diagnosticsText } from '../output/diagnostics.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_SOFTWARE, EXIT_TIMEOUT, EXIT_UNAVAILABLE, EXIT_USAGE } from '../spec/exit-code.ts'
-import { usageReasonOf } from '../spec/usage-reason.ts'
 import type { CtlRun } from './ctl-run.ts'
 import { limitSeconds } from './node-request.ts'
 
@@ -33,7 +32,7 @@ export async function showFailure(
       const isJson = invocation.formatter === 'json' && spec.hasJsonErrors === true && isAccepted
       const message = failure.text.replace(/^Error:\n/, '')
       output.writeError(`${isJson ? JSON.stringify({ message, node, result: 'error' }) : failure.text}\n`)
-      const reason = usageReasonOf(failure)
+      const { reason } = failure
       const isMisuse = !isAccepted || (reason !== undefined && reason !== 'unknownCommand')
       // The usage line would not help while the application is starting.
       if (isMisuse && reason !== 'starting' && failure.exitCode === EXIT_USAGE)

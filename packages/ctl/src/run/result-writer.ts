@@ -102,7 +102,7 @@ export class ResultWriter {
   }
 }
 
-/** An older node sends only the former column. */
+/** A row can have a column only under its former name. */
 function withCurrentColumns(row: Row, currentNames: ReadonlyMap<string, string>, shown: (cell: Json) => Json): Row {
   const current = Array.from(currentNames, ([former, column]) => [column, row[former] ?? null] as const)
   return Object.fromEntries([...current, ...Object.entries(row)].map(([column, cell]) => [column, shown(cell)]))

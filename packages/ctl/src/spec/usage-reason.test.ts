@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest'
 import { invalidOption, unknownCommand, usage, wrongState } from '../../../control/src/adapter/failures.ts'
 import { decodeFrame, encodeFrame } from '../../../rpc/src/control/execute-wire.ts'
-import { usageReasonOf } from './usage-reason.ts'
 
 test.each([
   ['invalidArguments', usage('too many arguments.')],
@@ -9,9 +8,8 @@ test.each([
   ['unknownCommand', unknownCommand('backup')],
   ['wrongState', wrongState('running')],
   ['starting', wrongState('running', 'waiting for rabbit@b')],
-])('%s reaches ctl whatever its text is, and from an older node by its text', (expected, failure) => {
-  const received = (reply) =>
-    usageReasonOf({ ...decodeFrame(encodeFrame({ kind: 'reply', reply })).reply, kind: 'commandFailed' })
-  expect(received({ ...failure, text: 'reworded' })).toBe(expected)
-  expect(received({ ...failure, reason: undefined })).toBe(expected)
+])('%s reaches ctl whatever its text is', (expected, failure) => {
+  const frame = encodeFrame({ kind: 'reply', reply: { ...failure, text: 'reworded' } })
+
+  expect(decodeFrame(frame).reply.reason).toBe(expected)
 })

@@ -14,7 +14,7 @@ async function commandSentFor(line: string): Promise<string | undefined> {
   return sent
 }
 
-test('a dry run is sent as a command that an older node refuses instead of applying', async () => {
+test('a dry run is sent under its own name', async () => {
   expect(await commandSentFor('change_queue q --name r')).toBe('change_queue')
   expect(await commandSentFor('change_queue q --name r --dry-run')).toBe('check_queue_change')
 })
@@ -24,23 +24,8 @@ test.each([
   ['end_retry_delays', 'end_pauses', ' q'],
   ['list_unacked', 'holders', ' q'],
   ['list_findings', 'attention', ''],
-])('%s and its alias %s send the name that every release knows', async (name, alias, rest) => {
+])('%s and its alias %s send the name that a node of 0.7.0 knows', async (name, alias, rest) => {
   expect([await commandSentFor(name + rest), await commandSentFor(alias + rest)]).toEqual([alias, alias])
-})
-
-test.each([
-  ['move_messages q --delete --first 1', 'move_messages'],
-  ['move_messages q --delete --contains bob --header a=b=', 'move_messages'],
-  ['move_messages q --delete --first 1 --contains bob', 'move_messages_strict'],
-  ['move_messages q --delete --indexes 1 --routing-key key', 'move_messages_strict'],
-  ['move_messages q --delete --contains=', 'move_messages_strict'],
-  ['move_messages q --delete --header customer=', 'move_messages_strict'],
-  ['move_messages q --delete --to-key key', 'move_messages_strict'],
-  ['move_messages q --delete --indexes 5,', 'move_messages_strict'],
-  ['restore_dropped q', 'restore_dropped'],
-  ['restore_dropped q --first 1 --header a=b', 'restore_dropped_strict'],
-])('%s is sent as %s, so that an older node cannot misread the selection', async (line, command) => {
-  expect(await commandSentFor(line)).toBe(command)
 })
 
 const FINDING = { severity: 'warning', type: 'redelivery_loop', code: 'in_circles' }

@@ -3,7 +3,7 @@
 import type { Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
 import { prettyTable } from '../../output/list-writer.ts'
-import { type CommandSpec, type Invocation, inSection } from '../../spec/command-spec.ts'
+import { type CommandSpec, inSection } from '../../spec/command-spec.ts'
 import { EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { ON_QUEUE } from '../../spec/spec-parts.ts'
 import { adapted } from '../actions/action-specs.ts'
@@ -86,30 +86,13 @@ const WAIT_SECONDS = 7 * 24 * 3600
 
 const JOB = {
   timeoutSeconds: WAIT_SECONDS,
-  // An older node ignores --wait and returns a running job, which must not look like success.
   exitCodeOf: (value, { options }) =>
     options['wait'] === true && isFacts(value) && 'state' in value && value['complete'] !== true ? EXIT_UNAVAILABLE : 0,
 } as const satisfies Partial<CommandSpec>
 
-/**
- * An older node obeys only one kind of selection and ignores empty values, so it would move or delete other messages than
- * those selected. Such options are sent under a command name that it refuses.
- */
-function strictName({ spec, options }: Invocation): string {
-  const has = (name: string): boolean => options[name] !== undefined
-  const kinds = [has('all'), has('first'), has('indexes'), ['contains', 'routing-key', 'header'].some(has)]
-  const isMisread =
-    kinds.filter(Boolean).length > 1 ||
-    options['contains'] === '' ||
-    (has('indexes') && !/^\d+(?:,\d+)*$/.test(String(options['indexes']))) ||
-    (has('header') && /^(?:=|[^=]*=$|$)/.test(String(options['header']))) ||
-    (has('to-key') && !has('to-exchange'))
-  return isMisread ? `${spec.name}_strict` : spec.name
-}
-
 export const MESSAGE_SPECS = inSection('Queues', [
-  adapted('move_messages', { ...JOB, requestName: strictName }),
+  adapted('move_messages', JOB),
   adapted('redrive', JOB),
-  adapted('restore_dropped', { ...JOB, requestName: strictName }),
+  adapted('restore_dropped', JOB),
   adapted('cancel_scheduled_messages', JOB),
 ])
