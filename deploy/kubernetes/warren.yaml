@@ -185,9 +185,7 @@ spec:
                   - -c
                   - |
                     for condition in await_online_quorum_plus_one await_online_synchronized_mirror; do
-                      # Images before 0.4.0 refuse the option with exit code 64.
-                      ctl --silent --timeout 1800 $condition --unless-all-stop ||
-                        if [ $? = 64 ]; then ctl --silent --timeout 1800 $condition; fi
+                      ctl --silent --timeout 1800 $condition --unless-all-stop
                     done
                     ctl --silent drain
           volumeMounts:

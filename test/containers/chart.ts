@@ -108,7 +108,7 @@ export function manualSection(heading: string): string {
   )
 }
 
-/** The manifest of version 0.1.0 took its credentials from the Secret `warren`. */
+/** Existing installations of the manifest take their credentials from the Secret `warren`. */
 async function plainManifest(folder: string): Promise<string> {
   const rendered = await render(folder, { auth: { existingSecret: 'warren' } })
   return (

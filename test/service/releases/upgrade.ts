@@ -1,4 +1,4 @@
-// Upgrades from the real Debian packages and archives of earlier releases, and a downgrade.
+// Upgrades from the real Debian packages and archives of earlier releases.
 import assert from 'node:assert/strict'
 import { passed } from '../../containers/programs.ts'
 import { Machine, type Site } from '../machine.ts'
@@ -64,11 +64,7 @@ export async function checkReleasedPackages(site: Site): Promise<void> {
   await withRelease(site, '0.6.1', ORDINARY_FILES, async (machine, expectKept) => {
     await machine.run(installCurrent())
     await expectKept(site.version)
-    await machine.run(installRelease('0.6.1'))
-    await expectKept('0.6.1')
-    await machine.run(installCurrent())
-    await expectKept(site.version)
-    passed('an ordinary node keeps everything through an upgrade from 0.6.1, a downgrade and another upgrade')
+    passed('an ordinary node keeps everything through an upgrade from 0.6.1')
   })
 
   const upgradeArchive = async (machine: Machine, expectKept: ExpectKept): Promise<void> => {

@@ -12,7 +12,7 @@
 {{- $name -}}
 {{- end -}}
 
-{{/* A StatefulSet's selector is immutable, and the manifest of version 0.1.0 has only this label. */}}
+{{/* A StatefulSet's selector is immutable, and existing installations have only this label. */}}
 {{- define "warren.selector" -}}
 app.kubernetes.io/name: {{ include "warren.name" . | quote }}
 {{- end -}}

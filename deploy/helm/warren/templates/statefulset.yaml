@@ -138,9 +138,7 @@ spec:
                   - -c
                   - |
                     for condition in await_online_quorum_plus_one await_online_synchronized_mirror; do
-                      # Images before 0.4.0 refuse the option with exit code 64.
-                      ctl --silent --timeout {{ $waitSeconds }} $condition --unless-all-stop ||
-                        if [ $? = 64 ]; then ctl --silent --timeout {{ $waitSeconds }} $condition; fi
+                      ctl --silent --timeout {{ $waitSeconds }} $condition --unless-all-stop
                     done
                     ctl --silent drain
           {{- /* The image's conf.d overrides rabbitmq.conf, so the chart's files go into conf.d, after the image's. */}}
