@@ -1,5 +1,5 @@
 // Loads the modules of one version from its source tree. They have the types of this checkout, so a module that moves
-// or changes its signature needs a case for the older releases here.
+// or changes its signature needs a case for the last release here.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 

@@ -50,7 +50,7 @@ export class VirtualCluster {
       partitionHandling,
       heartbeatMs: (netTicktimeSeconds * 1000) / 4,
       hasOneHistory: true,
-      cluster: { unreachableTimeoutMs: unreachableNodeTimeoutSeconds * 1000 }, // 0.3.0 ignores this setting.
+      cluster: { unreachableTimeoutMs: unreachableNodeTimeoutSeconds * 1000 },
     })
     this.#cluster.fabric.lanes.windowBytes = LANE_WINDOW_BYTES
     this.#cluster.fabric.reconnectMs = LANE_RECONNECT_MS
@@ -180,7 +180,7 @@ export class VirtualCluster {
   }
 }
 
-/** Delays each operation until the end of the pause. The simulators before 0.6.0 have no other way to hold a disk. */
+/** Delays each operation until the end of the pause. */
 async function pauseDisks(nodes: readonly SimNode[], pauseMs: number): Promise<void> {
   for (const endMs = Date.now() + pauseMs; Date.now() < endMs; await sleep(PAUSE_STEP_MS)) {
     for (const node of nodes) node.slowDisk(endMs - Date.now())
