@@ -268,7 +268,9 @@ test('an unmet state: no banner, the text, the usage, 64', async () => {
 test('an unmet state that will change by itself is explained, and the usage is not', async () => {
   const text =
     "Error: this command requires the 'rabbit' app to be running on the target node.\nIt is being started, waiting for rabbit@b: start it"
-  expect((await ctl(['status'], { rows: [], failure: failed(64, text) })).err).toBe(`${text}\n`)
+  expect((await ctl(['status'], { rows: [], failure: { ...failed(64, text), reason: 'starting' } })).err).toBe(
+    `${text}\n`,
+  )
 })
 
 test("a refusal of the node is printed as it is, with the node's exit code", async () => {

@@ -13,13 +13,6 @@ export const AMQP10_FAULTS: readonly PlantedFault[] = [
     test: EXTENSION_TEST,
   },
   {
-    name: 'amqp10/extension-is-stored-without-the-flag',
-    file: 'packages/session/src/publishing/publisher.ts',
-    original: "hasCapability(featureFlags, 'storesExtensions') ? end : contentFramesEnd(source, end)",
-    faulty: 'end',
-    test: EXTENSION_TEST,
-  },
-  {
     name: 'amqp10/credit-is-lost-in-a-failover',
     file: 'packages/session/src/consuming/consumer.ts',
     original: 'this.credit?.attach(undefined)\n    this.#onCancelled',

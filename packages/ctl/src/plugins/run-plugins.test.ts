@@ -5,7 +5,11 @@ import { fail, ok } from '@warren/kernel'
 import { expect, onTestFinished, test } from 'vitest'
 import { captureRun } from '../../test-support/captured-run.ts'
 
-const NODE = { plugins: ['rabbitmq_management', 'rabbitmq_management_agent'], version: '3.13.7' }
+const NODE = {
+  plugins: ['rabbitmq_management', 'rabbitmq_management_agent'],
+  listed: ['rabbitmq_management'],
+  version: '3.13.7',
+}
 
 async function plugins(argv: readonly string[], isRunning = true, environment = {}) {
   const { exitCode, out, err } = await captureRun({

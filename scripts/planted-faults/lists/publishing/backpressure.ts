@@ -47,7 +47,7 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
   }),
   ...faultsIn(AREA, `${NODE}/direct-replies.ts`, REPLIES_TEST, {
-    'small-reply-overtakes': ['isSplit || this.#large.hasWaiting(node, name)', 'isSplit', 'REPLY-1'],
+    'small-reply-overtakes': ['isLarge || this.#large.hasWaiting(node, name)', 'isLarge', 'REPLY-1'],
     'reply-is-copied-for-each-address': ['copy ??= copyContent', 'copy = copyContent', 'REPLY-4'],
   }),
   ...faultsIn(AREA, `${NODE}/replies/large-replies.ts`, REPLIES_TEST, {

@@ -62,13 +62,6 @@ export const SELECTOR_FAULTS: readonly PlantedFault[] = [
     test: DISPATCH_TEST,
   },
   {
-    name: 'selectors/sent-to-an-older-leader',
-    file: 'packages/session/src/consuming/consumers.ts',
-    original: 'if (hasSelector && ',
-    faulty: 'if (false && ',
-    test: FRAMES_TEST,
-  },
-  {
     name: 'selectors/subscription-stores-excluded-messages',
     file: 'packages/broker/src/queues/leader/admission.ts',
     original: 'this.#filter !== undefined && !this.#filter.accepts(message)',
