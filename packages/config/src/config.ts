@@ -37,7 +37,7 @@ import {
 } from './protocols/protocol-settings.ts'
 import { type SocketOptions, socketOptionsOf } from './protocols/socket-settings.ts'
 import { settingsTable } from './schema.ts'
-import type { IgnoredSettings } from './service/ignored-settings.ts'
+import type { IgnoredSettings } from './service/formats/ignored-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'

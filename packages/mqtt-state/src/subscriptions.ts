@@ -32,7 +32,7 @@ import {
   withGrants,
 } from './open-session.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
-import { isLongFilter, isShared, sharedQueueName, } from './rules/names.ts'
+import { isLongFilter, isShared, sharedQueueName } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
 import { propose, retry } from './rules/retry.ts'
 import { subscriptionBytes } from './subscription-memory.ts'

@@ -50,7 +50,6 @@ export type {
   StreamSubscriptionSpec,
 } from './streams/stream-subscription.ts'
 export {
-  isBoundToTopic,
   type PrefixedName,
   splitPrefix,
   subscriptionQueueName,
@@ -62,6 +61,7 @@ export {
   virtualTopicOf,
 } from './topology/activemq-names.ts'
 export type { BindingSpec } from './topology/exchanges.ts'
+export { isBoundToTopic } from './topology/formats/subscription-binding.ts'
 export { placeQueue } from './topology/queue-placement.ts'
 export type { DeclaredQueue } from './topology/queues.ts'
 export type { InputBuffer } from './transport/input-buffer.ts'

@@ -4,7 +4,7 @@ import type { FileSources } from '../file/config-files.ts'
 import { isAbsent } from '../file/file-system.ts'
 import { parsePluginList } from '../rabbitmq/built-in-plugins.ts'
 import type { Findings } from '../values/setting.ts'
-import { ignoredSettingWarnings } from './ignored-settings.ts'
+import { ignoredSettingWarnings } from './formats/ignored-settings.ts'
 import { type Environment, installationIn, PLUGINS_FILE } from './installation.ts'
 import type { ServiceCommand, ServiceDescription } from './service-description.ts'
 

@@ -19,7 +19,7 @@ import {
   KEPT_SETTINGS,
   type KeptSetting,
   parseIgnoredSettings,
-} from './ignored-settings.ts'
+} from './formats/ignored-settings.ts'
 import { type Environment, type Installation, PLUGINS_FILE } from './installation.ts'
 
 export interface ServiceSources extends FileSources {

@@ -44,7 +44,6 @@ test('a reply of up to 1 MiB reaches a requester on another node', () => {
   expect(requests).toEqual([{ isAnswered: true }])
 })
 
-
 test('another node can ask whether the requester is still connected', () => {
   const { a, b, address } = start()
   const answered = vi.fn()

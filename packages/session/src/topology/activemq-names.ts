@@ -133,8 +133,3 @@ export function subscriptionQueueName(
   const owner = clientId === undefined ? `global-${kind}` : `${kind}.${escaped(clientId)}`
   return `jms.${owner}.${escaped(name)}`
 }
-
-/** Whether a subscription with this binding key is one to `topic`. Version 0.3.0 bound a topic as it was written. */
-export function isBoundToTopic(bindingKey: string, topic: string): boolean {
-  return topicBindingKey(splitPrefix(bindingKey)?.name ?? bindingKey) === topicBindingKey(topic)
-}
