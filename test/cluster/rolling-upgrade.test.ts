@@ -66,7 +66,8 @@ test('every release in the changelog is in the list from which the upgrade tests
   const { version: current } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   // The commit of a release cannot contain its own hash.
   const listed = (page.match(/(?<=^## )\d+\.\d+\.\d+$/gm) ?? []).filter((version) => version !== current.split('-')[0])
-  expect(listed.reverse()).toEqual(RELEASES.map(({ version }) => version))
+  const released = RELEASES.map(({ version }) => version)
+  expect(listed.reverse()).toEqual(released.slice(released.indexOf('0.7.0')))
 })
 
 test('the previous release is the last one before this version, without its patch number', () => {

@@ -5,7 +5,7 @@ import { guaranteeFindings } from './local-findings.ts'
 import { muteFinding } from './mute-finding.ts'
 import { mutedTest } from './mutes.ts'
 
-const FLAG = 'warren_0.6.0'
+const FLAG = 'warren_0.8.0'
 const factsOf = ({ metadata }) => guaranteeFindings(metadata).map(({ facts }) => facts)
 
 test('an upgrade is unfinished until its flag is enabled, and names the older nodes of either site', () => {
