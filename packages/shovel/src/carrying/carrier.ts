@@ -34,6 +34,7 @@ import type { AckMode } from '../parameters/shovel-parameter.ts'
 import type { Destination, LinkLease, LinkMemory, Source } from './ends.ts'
 import { InFlight } from './in-flight.ts'
 import { NackBackoff } from './nack-backoff.ts'
+import { NackStreak } from './nack-streak.ts'
 import type { ShovelPublisher } from './publisher.ts'
 import type { StreamCursor } from './stream-cursor.ts'
 import { Tally } from './tally.ts'
@@ -101,6 +102,7 @@ export class Carrier {
   readonly #tally: Tally
   readonly #inFlight: InFlight
   readonly #backoff: NackBackoff
+  readonly #nacks: NackStreak
   readonly #lease: LinkLease
   #destination: Destination
   #isOver = false
@@ -124,6 +126,7 @@ export class Carrier {
     this.#singleMessage = options.singleMessage
     this.#tally = options.tally ?? new Tally()
     this.#inFlight = new InFlight(options.source, options.cursor, this.#tally)
+    this.#nacks = new NackStreak(this.#tally, options.clock)
     this.#backoff = new NackBackoff(this.#inFlight, options, {
       repeat: (isOnlyRations) => {
         if (!this.#isDraining) this.#inFlight.repeatOn(this.#destination, isOnlyRations)
@@ -157,6 +160,11 @@ export class Carrier {
   /** Whether the destination has sent connection.blocked. */
   get isBlocked(): boolean {
     return this.#isBlocked
+  }
+
+  /** See `NackStreak`. */
+  get nackedSinceMs(): number | undefined {
+    return this.#nacks.sinceMs
   }
 
   /** Stops at once. The source will redeliver the unsettled messages. */
@@ -294,8 +302,10 @@ export class Carrier {
     const awaitsConfirms = !this.#isOver && this.#options.ackMode === 'on-confirm'
     if (!awaitsConfirms || !this.#inFlight.wasPublished(number)) return
 
+    const { unconfirmedCount } = this.#inFlight
     this.#inFlight.settle(number, multiple, positive)
     if (positive) return
+    this.#nacks.nacked(unconfirmedCount - this.#inFlight.unconfirmedCount)
     this.#backoff.nacked()
     this.#applyBackPressure()
   }

@@ -92,6 +92,8 @@ export class Tally {
   confirmed = 0
   /** The part of `confirmed` that was published over AMQP 1.0. */
   confirmedOverAmqp10 = 0
+  /** Nacked by the destination. Each retry of a message counts. */
+  nacked = 0
   /** Delivered by the source with `redelivered` set. */
   again = 0
   /** In flight when a run was interrupted. These messages are sent again, and may have arrived already. */

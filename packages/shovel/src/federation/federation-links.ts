@@ -31,6 +31,11 @@ interface RunningLink {
   readonly link: RecurringRun<string, ExchangeRun | QueueRun>
 }
 
+type PolicyWithoutUpstream = Readonly<Record<'vhost' | 'name' | 'key' | 'value', string>>
+
+/** The policy keys that select upstreams, in order of precedence. */
+const UPSTREAM_KEYS = [UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET]
+
 export class FederationLinks {
   readonly #options: FederationLinksOptions
   readonly #running = new Map<string, RunningLink>()
@@ -160,12 +165,7 @@ function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {
   for (const { name: vhost } of metadata.vhosts()) {
     const policies = new Map([...metadata.policies(vhost)].filter(hasUpstreams).map((policy) => [policy.name, policy]))
     if (policies.size === 0) continue
-    const parameters = (component: string): ReadonlyMap<string, Json> =>
-      new Map(
-        [...metadata.parameters()]
-          .filter((one) => one.vhost === vhost && one.component === component)
-          .map(({ name, value }) => [name, JSON.parse(value) as Json]),
-      )
+    const parameters = parametersIn(metadata, vhost)
     const links = function* (kind: LinkSubject['kind'], name: string, policy: string, definition: PolicyDefinition) {
       for (const upstream of upstreamsOf(definition, parameters)) yield { kind, vhost, name, upstream, policy }
     }
@@ -182,6 +182,27 @@ function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {
   }
 }
 
+/** The policies that name an upstream, a set or a pattern, but select no upstream that exists. */
+export function policiesWithoutUpstream(metadata: Metadata): readonly PolicyWithoutUpstream[] {
+  return [...metadata.vhosts()].flatMap(({ name: vhost }) =>
+    [...metadata.policies(vhost)].flatMap(({ name, definition }) => {
+      const key = UPSTREAM_KEYS.find((one) => definition[one] !== undefined)
+      if (key === undefined || upstreamsOf(definition, parametersIn(metadata, vhost)).length > 0) return []
+      return { vhost, name, key, value: String(definition[key]) }
+    }),
+  )
+}
+
+/** Returns a lookup of the vhost's parsed parameters of a component, by name. */
+function parametersIn(metadata: Metadata, vhost: VhostName): (component: string) => ReadonlyMap<string, Json> {
+  return (component) =>
+    new Map(
+      [...metadata.parameters()]
+        .filter((one) => one.vhost === vhost && one.component === component)
+        .map(({ name, value }) => [name, JSON.parse(value) as Json]),
+    )
+}
+
 function hasUpstreams({ definition }: { readonly definition: PolicyDefinition }): boolean {
-  return [UPSTREAM, UPSTREAM_SET, UPSTREAM_PATTERN].some((key) => definition[key] !== undefined)
+  return UPSTREAM_KEYS.some((key) => definition[key] !== undefined)
 }

@@ -41,7 +41,17 @@ export type FederationLinkStatus = {
 }
 
 /** The messages that the current run of a link has published to this cluster. */
-export type LinkTraffic = { readonly published: number; readonly confirmed: number; readonly unconfirmed: number }
+export type LinkTraffic = {
+  readonly published: number
+  readonly confirmed: number
+  readonly unconfirmed: number
+  /** Version 0.7.0 reports none of the following fields. */
+  readonly nacked?: number
+  /** Since when this cluster has nacked every message. */
+  readonly nackedSinceMs?: number | null
+  /** Whether a resource alarm blocks the link. */
+  readonly isBlocked?: boolean
+}
 
 export interface FederationParts extends LinkParts {
   readonly self: NodeId
@@ -90,10 +100,17 @@ export class LinkRun {
   }
 
   get traffic(): LinkTraffic {
-    const { confirmed, open } = this.#tally
+    const { confirmed, open, nacked } = this.#tally
     const published = confirmed + open
     const hasConfirms = this.#subject.upstream.ackMode === 'on-confirm'
-    return { published, confirmed: hasConfirms ? confirmed : 0, unconfirmed: hasConfirms ? open : 0 }
+    return {
+      published,
+      confirmed: hasConfirms ? confirmed : 0,
+      unconfirmed: hasConfirms ? open : 0,
+      nacked,
+      nackedSinceMs: this.#carrier?.nackedSinceMs ?? null,
+      isBlocked: this.#carrier?.isBlocked ?? false,
+    }
   }
 
   async connect(): Promise<LinkEnds> {

@@ -108,6 +108,10 @@ export class ShovelRun {
     return this.#carrier?.isBlocked ?? false
   }
 
+  get nackedSinceMs(): number | undefined {
+    return this.#carrier?.nackedSinceMs
+  }
+
   get progress(): Progress & Pick<Past, 'isQueue'> {
     const left = this.#limit === undefined ? undefined : this.#limit - (this.#carrier?.arrived ?? 0)
     const start = this.#start

@@ -109,6 +109,7 @@ export class Shovel {
     const { source: from, destination: to } = this.#settings
     const { life, run, sinceMs } = this.#life
     const { origin } = from
+    const { confirmed, nacked, open } = this.#owner.tally
     const ends = life.kind === 'running' ? life.facts : undefined
     return {
       ...this.#identity,
@@ -116,6 +117,9 @@ export class Shovel {
       sinceMs,
       reason: life.kind === 'terminated' ? life.reason : null,
       isBlocked: ends !== undefined && run?.isBlocked === true,
+      nackedSinceMs: (ends && run?.nackedSinceMs) ?? null,
+      willRetry: run !== undefined || this.#settings.reconnectMs > 0,
+      traffic: { confirmed, nacked, unconfirmed: open },
       source: ends?.source ?? null,
       destination: ends?.destination ?? null,
       ...(origin.kind === 'address' ? { sourceAddress: origin.address } : {}),
@@ -170,6 +174,12 @@ export type ShovelStatus = {
   readonly reason: string | null
   /** Whether the destination has blocked the connection. */
   readonly isBlocked: boolean
+  /** Since when the destination has nacked every message. Version 0.7.0 reports none of these three fields. */
+  readonly nackedSinceMs?: number | null
+  /** False if a failure has stopped the shovel until it is restarted. */
+  readonly willRetry?: boolean
+  /** The messages since the shovel started on this node. */
+  readonly traffic?: { readonly confirmed: number; readonly nacked: number; readonly unconfirmed: number }
   /** The addresses without credentials, while the shovel runs. */
   readonly source: string | null
   readonly destination: string | null

@@ -115,11 +115,23 @@ describe('status', () => {
         sinceMs: network.time.wallMs(),
         reason: null,
         isBlocked: false,
+        nackedSinceMs: null,
+        willRetry: true,
+        traffic: { confirmed: 0, nacked: 0, unconfirmed: 0 },
         source: 'amqp:///from',
         destination: 'amqp:///to',
         ...ends,
       },
     ])
+  })
+
+  test.each([
+    [5, true],
+    [0, false],
+  ])('whether a shovel with a reconnect-delay of %i retries after a failure', async (delay, willRetry) => {
+    const node = await new Node().define({ 'reconnect-delay': delay })
+    node.destination.send({ kind: 'connection.close', replyCode: 320, replyText: 'stopping', classId: 0, methodId: 0 })
+    expect(node.shovels.list()).toMatchObject([{ state: 'terminated', willRetry }])
   })
 
   test('an alarm at the destination is reported', async () => {
