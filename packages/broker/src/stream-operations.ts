@@ -254,6 +254,8 @@ export interface Streams extends StandbyStore {
   damage(): readonly StreamDamageFacts[]
   /** The streams that this node leads, and that have a message whose time is in the future. */
   futureStreams(): readonly FutureStream[]
+  /** The number of messages in the streams that this node leads. */
+  ledMessageCount(): number
 }
 
 export interface FutureStream {

@@ -1,11 +1,12 @@
 /**
- * Records the history behind the charts from the moment the node starts: a day for the cluster and its nodes, and an
- * hour for queues. Every node samples the whole cluster with the same peer queries as a request, so any node can serve
- * the history, and it survives a change of queue leader. Nothing is done per message.
+ * Records the history behind the charts from the moment the node starts: a day for the cluster and its nodes, an
+ * hour for queues and ten minutes for exchanges. Every node samples the whole cluster with the same peer queries as a
+ * request, so any node can serve the history, and it survives a change of queue leader. Nothing is done per message.
  */
-import type { Log, QueueUid } from '@warren/kernel'
+import { ITEM_US, type Log, type QueueUid } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
-import { Activity, type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
+import { Activity, inSlices, type NodeControl, type NodeTotals, type Place, queueNumbers } from '@warren/operations'
+import { exchangeSums } from './views/exchange-counters.ts'
 import {
   churn,
   lengthsOf,
@@ -18,13 +19,15 @@ import {
 } from './views/node-json.ts'
 import { hasActivity, queueCounters, queueKey, queueLengths } from './views/queue-json.ts'
 import { QueueRound } from './views/queue-round.ts'
-import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates } from './views/rates.ts'
+import { DAY_MS, HOUR_MS, INTERVAL_MS, Rates, RECENT_MS } from './views/rates.ts'
 
 /**
  * Queues are sampled in turn, so that the CPU time per tick does not depend on their number. This also bounds the
  * memory: an hour has at most 720 ticks, or 360,000 queue samples.
  */
 const QUEUES_PER_TICK = 500
+/** The exchanges with traffic are sampled together, and less often if there are more than this. */
+const EXCHANGES_PER_TICK = 500
 /** Each node visits all of its open queues and channels to sum them. A larger cluster is therefore sampled less often. */
 const OBJECTS_PER_TICK = 5_000
 
@@ -37,6 +40,7 @@ export class StatisticsSampler {
   /** The queues that have a history in `rates`. */
   readonly #recorded = new Set<QueueUid>()
   #ticksUntilCluster = 0
+  #ticksUntilExchanges = 0
   #timer: NodeJS.Timeout | undefined
 
   constructor(node: NodeControl, log: Log, now: () => number = Date.now) {
@@ -62,7 +66,7 @@ export class StatisticsSampler {
     const app = this.#node.app()
     if (app === undefined) return
     const place = { node: this.#node, app }
-    await Promise.all([this.#sampleCluster(place), this.#sampleQueues(place)])
+    await Promise.all([this.#sampleCluster(place), this.#sampleQueues(place), this.#sampleExchanges(place)])
   }
 
   /** The next tick is only scheduled after this one, so that samples do not pile up behind an unresponsive node. */
@@ -107,6 +111,16 @@ export class StatisticsSampler {
       this.rates.record(key, counters, HOUR_MS)
       this.#recorded.add(queue.uid)
     }
+  }
+
+  /** Without these samples, a chart would spread a burst over the whole time since the exchange was last viewed. */
+  async #sampleExchanges(place: Place): Promise<void> {
+    this.#ticksUntilExchanges -= 1
+    if (this.#ticksUntilExchanges > 0) return
+    const { sums, isPartial } = await exchangeSums(place)
+    this.#ticksUntilExchanges = Math.ceil(sums.size / EXCHANGES_PER_TICK)
+    if (isPartial) return
+    await inSlices().each(sums, ITEM_US.apiObject, ([key, counters]) => this.rates.record(key, counters, RECENT_MS))
   }
 
   #takeDue(metadata: Metadata): readonly QueueRecord[] {

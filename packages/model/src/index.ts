@@ -7,7 +7,7 @@ export * from './arguments/expiry-strategy.ts'
 export { areOrderedAlike, differenceInPlace } from './arguments/former-queue.ts'
 export { initialOffsetOf } from './arguments/initial-offset.ts'
 export { checkQueueArguments, withDefaultType } from './arguments/queue-arguments.ts'
-export { queueSettings, queueTypeOf, settingsIn, valuesOf } from './arguments/queue-settings.ts'
+export { overriddenPolicyKeys, queueSettings, queueTypeOf, settingsIn, valuesOf } from './arguments/queue-settings.ts'
 export {
   defaultPrioritiesOf,
   hasPriorities,

@@ -3,6 +3,7 @@
 export * from './access/access-lists.ts'
 export * from './access/own-permissions.ts'
 export * from './access/users.ts'
+export * from './cluster/availability.ts'
 export * from './cluster/cluster-nodes.ts'
 export * from './cluster/cluster-settings.ts'
 export * from './cluster/cluster-view.ts'

@@ -60,3 +60,4 @@ export {
 export * from './registry.ts'
 export { findDependentQueue, retireGroupNodes } from './replicas/group-moves.ts'
 export { balancingMoves, type LedQueue } from './replicas/leader-balance.ts'
+export { linkBlockage, shovelBlockage } from './shovels/blockage.ts'

@@ -74,6 +74,8 @@ export type Queue = ObjectName &
     readonly policy?: string | null
     readonly operator_policy?: string | null
     readonly effective_policy_definition?: JsonObject
+    /** The keys of that definition which the queue's arguments override. Only for a single queue that has such keys. */
+    readonly overridden_policy_keys?: readonly string[]
     readonly slave_nodes?: readonly string[]
     readonly synchronised_slave_nodes?: readonly string[]
     readonly members?: readonly string[]
@@ -235,7 +237,15 @@ export type ShovelJson = Partial<ObjectName> & {
   readonly type?: string
   /** `starting`, `running`, or `terminated` from a failure until the shovel reconnects or is restarted. */
   readonly state?: string
+  /** `blocked` while a running shovel cannot deliver. */
   readonly blocked_status?: string
+  readonly blocked_reason?: string
+  /** Present if the shovel has stopped until it is restarted, because its `reconnect-delay` is 0. */
+  readonly will_retry?: false
+  /** The messages that a running shovel has taken from the source, and that are not confirmed yet. */
+  readonly messages_unconfirmed?: number
+  /** The counters `confirm` and `nack` of a running shovel, since it started on its node. */
+  readonly message_stats?: Counted
   /** The error that stopped the shovel. */
   readonly reason?: string | null
   /** In UTC. */
@@ -253,7 +263,9 @@ export type FederationLink = Pick<ListedLink, 'id' | 'vhost' | 'node' | 'upstrea
   readonly timestamp: string
   readonly status: ListedLink['state']
   /** The messages that a running link has published since it last connected. */
-  readonly local_channel?: { readonly messages_unconfirmed: number; readonly message_stats: JsonObject }
+  readonly local_channel?: { readonly messages_unconfirmed: number; readonly message_stats: Counted }
+  /** Why a running link cannot deliver. */
+  readonly blocked_reason?: string
   readonly error?: string
 }
 

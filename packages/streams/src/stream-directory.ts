@@ -4,7 +4,7 @@
  */
 
 import type { FutureStream, Stream, StreamDamageFacts, StreamPlugin, StreamPluginHost } from '@warren/broker'
-import { writeConsumerFacts } from '@warren/broker'
+import { countOffsets, writeConsumerFacts } from '@warren/broker'
 import { ByteWriter, type ChunkCrc32 } from '@warren/codec'
 import { errorMessage, fail, type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import {
@@ -26,6 +26,7 @@ import { HostedStream, type HostingOptions, isFollower } from './hosted-stream.t
 import type { CreateCoordinator } from './leader/coordinator-slot.ts'
 import { answerRestore, LogRestore } from './leader/log-restore.ts'
 import { CatchUpTurns } from './leader/replica-feed.ts'
+import { gapsOf } from './protocol/offset-gaps.ts'
 import {
   type Envelope,
   type LogShape,
@@ -139,6 +140,16 @@ export class StreamDirectory implements StreamPlugin {
       const ranges = repair?.unrepaired ?? []
       return record === undefined || (ranges.length === 0 && failure === undefined) ? [] : { record, ranges, failure }
     })
+  }
+
+  ledMessageCount(): number {
+    let count = 0
+    for (const { replica } of this.#hosted.values()) {
+      const { record, log } = replica
+      if (record?.leader !== this.#node.nodeId || log === undefined) continue
+      count += countOffsets(log.firstOffset, log.endOffset, gapsOf(log.tracking))
+    }
+    return count
   }
 
   futureStreams(): readonly FutureStream[] {

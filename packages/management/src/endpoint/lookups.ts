@@ -6,7 +6,7 @@ import {
   isJsonObject,
   isQueueDown,
   type JsonObject,
-  membersOf,
+  observedMembers,
   type QueueNumbers,
   type QueueView,
   queueNumbers,
@@ -35,7 +35,7 @@ export function userOf(call: Call): UserRecord {
 
 /** Gathers the statistics of the queues that are not down from their leaders. */
 export function statisticsOf(call: Call, queues: readonly QueueRecord[], contents = false): Promise<QueueNumbers> {
-  const members = membersOf(call)
+  const members = observedMembers(call)
   const up = queues.filter((queue) => !isQueueDown(queue, members))
   return queueNumbers(call, up, { contents, warnings: [] })
 }
@@ -46,7 +46,7 @@ export async function queueViews(
   records: readonly QueueRecord[],
   { statistics = true, contents = false }: { readonly statistics?: boolean; readonly contents?: boolean } = {},
 ): Promise<(record: QueueRecord) => QueueView> {
-  const members = membersOf(call)
+  const members = observedMembers(call)
   const numbers = await statisticsOf(call, statistics ? records : [], contents)
   return (record) => ({
     record,

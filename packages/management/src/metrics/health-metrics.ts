@@ -14,12 +14,14 @@ import {
   type FindingCount,
   findingCode,
   type HealthReport,
+  type ListedShovel,
   lastBackupMs,
   membersOf,
   NO_VHOST,
   type NodeSnapshot,
   type Place,
   QUEUE_STATES,
+  shovelBlockage,
   replicasInSync,
 } from '@warren/operations'
 import { familyLines, type Labels, labelText, type Sample } from './exposition.ts'
@@ -172,8 +174,8 @@ export function linkLines(prefix: string, app: AppControl, vhosts: readonly stri
   ])
 }
 
-function shovelState({ state, isBlocked }: { readonly state: string; readonly isBlocked: boolean }): string {
-  return isBlocked ? 'blocked' : state
+function shovelState(shovel: Pick<ListedShovel, 'state' | 'isBlocked' | 'nackedSinceMs'>): string {
+  return shovelBlockage(shovel) === undefined ? shovel.state : 'blocked'
 }
 
 function statusCounts(known: readonly string[], states: readonly string[]): readonly Sample[] {

@@ -4,7 +4,7 @@ import type { Json } from '@warren/model'
 import {
   type Application,
   applicationFacts,
-  applicationOf,
+  applicationOfRow,
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
   CONSUMER_COLUMNS,
@@ -152,9 +152,8 @@ async function clientsReply(call: Call, what: What): Promise<Reply> {
     return selected(await mapInBatches(await rowsOf(call, what), (row) => show(row, call)), query, true)
   }
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
-  const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name'] : [])]
+  const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name', 'details'] : [])]
   if (key !== undefined) columns.push(key)
-  if (what === 'connections' && query.has('name')) columns.push('details')
   const all = await rowsOf(call, what, { columns })
   const matches = nameFilter(query)
   const wanted = all.filter((row) => isNamed(row, matches))
@@ -180,8 +179,7 @@ async function rowsOf(
 function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
   const [application, user] = [query.get('application'), query.get('user')]
   return (row) =>
-    (user === null || row['user'] === user) &&
-    (application === null || applicationOf(String(row['user_provided_name'])) === application)
+    (user === null || row['user'] === user) && (application === null || applicationOfRow(row) === application)
 }
 
 async function consumersJson(call: Call): Promise<Items> {

@@ -3,14 +3,7 @@
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import {
-  EXCHANGE_COLUMNS,
-  exchangeName,
-  gatherRows,
-  JSON_OBJECT,
-  listBindings,
-  listExchanges,
-} from '@warren/operations'
+import { exchangeName, JSON_OBJECT, listBindings, listExchanges } from '@warren/operations'
 import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
 import { adapterEndpoint, listEndpoint, performAtPath } from '../endpoint/action-endpoint.ts'
@@ -38,6 +31,7 @@ import {
   propertiesKey,
   quotedKey,
 } from '../views/binding-json.ts'
+import { exchangeKey, exchangeSums } from '../views/exchange-counters.ts'
 import { hasColumn, mapped, selected, withColumns } from '../views/selection.ts'
 
 const EXCHANGE_BODY = z.object({
@@ -119,20 +113,11 @@ function exchangeJson(exchange: ExchangeRecord): Exchange {
 async function exchangeCounts(call: Call): Promise<(exchange: ExchangeRecord) => JsonObject> {
   const { query, growthOf } = call
   if (!hasColumn(query, /message_stats/) || query.get('disable_stats') === 'true') return () => ({})
-  const { rows } = await gatherRows(call, { what: 'exchanges', columns: Object.keys(EXCHANGE_COLUMNS) })
-  const sums = new Map<string, { publish_in: number; publish_out: number; nack: number }>()
-  for (const row of rows) {
-    const key = JSON.stringify([row['vhost'], row['name']])
-    const sum = sums.get(key) ?? { publish_in: 0, publish_out: 0, nack: 0 }
-    sum.publish_in += Number(row['published'])
-    sum.publish_out += Number(row['routed'])
-    sum.nack += Number(row['nacked'])
-    sums.set(key, sum)
-  }
+  const { sums, isPartial } = await exchangeSums(call)
   return ({ vhost, name }) => {
-    const key = JSON.stringify([vhost, name])
+    const key = exchangeKey(vhost, name)
     const sum = sums.get(key)
-    return sum === undefined ? {} : { message_stats: growthOf(`exchange ${key}`, sum).details(sum, 'msg_rates') }
+    return sum === undefined ? {} : { message_stats: growthOf(key, sum, isPartial).details(sum, 'msg_rates') }
   }
 }
 

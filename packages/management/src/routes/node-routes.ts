@@ -175,7 +175,7 @@ async function overview(call: Call): Promise<Reply> {
   const isMonitor = hasTag(caller, 'monitoring')
   const isWhole = isMonitor && call.vhost === ''
   const snapshot = node.snapshot()
-  const vhosts = vhostsOf(call)
+  const vhosts = isWhole ? Array.from(app.metadata.vhosts(), ({ name }) => name) : vhostsOf(call)
   const exchanges = vhosts.reduce((count, vhost) => count + [...app.metadata.exchanges(vhost)].length, 0)
   const queues = vhosts.reduce((count, vhost) => count + app.metadata.queueCountIn(vhost), 0)
   const totalsByNode = await clusterTotals(call)

@@ -1,7 +1,7 @@
 /** Listing, declaring, changing, deleting and purging queues, and managing their mirrors and replicas. */
 
 import type { QueueName } from '@warren/kernel'
-import { type QueueRecord, roleOf } from '@warren/model'
+import { overriddenPolicyKeys, type QueueRecord, roleOf } from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -51,6 +51,7 @@ import { queueJson, queueLengths, queueWithoutStatistics } from '../views/queue-
 import { inOrder, type QueueOrder, queueOrder } from '../views/queue-order.ts'
 import {
   hasColumn,
+  isNamedColumn,
   mapInBatches,
   mapped,
   nameFilter,
@@ -228,10 +229,6 @@ async function lastSizeFields(call: Call, records: readonly QueueRecord[]): Prom
   }
 }
 
-function isNamedColumn(query: URLSearchParams, name: string): boolean {
-  return query.get('columns')?.split(',').includes(name) === true
-}
-
 async function ordered(
   call: Call,
   records: readonly QueueRecord[],
@@ -264,8 +261,10 @@ async function showQueue(call: Call): Promise<Reply> {
   const tagOf = (consumer: (typeof known)[number] | undefined) => consumer?.consumerTag ?? null
   const withTimeout = consumerTimeouts(call)
   const details = known.map((consumer) => withTimeout(queueConsumerJson(consumer, record, view.members), record))
+  const overridden = overriddenPolicyKeys(record.arguments, view.definition)
   return json({
     ...shown,
+    ...(overridden.length > 0 && { overridden_policy_keys: overridden }),
     consumer_details: details,
     deliveries: [],
     incoming: [],

@@ -244,9 +244,10 @@ export const OVERVIEW = 'overview'
 type Sum = (pick: (one: NodeTotals) => number) => number
 
 export function lengthsOf(sum: Sum): Counters {
-  const ready = sum((one) => one.messagesReady)
+  const inStreams = sum((one) => one.streamMessages ?? 0)
+  const ready = sum((one) => one.messagesReady) + inStreams
   const unacknowledged = sum((one) => one.messagesUnacknowledged)
-  return { messages: sum(messagesIn), messages_ready: ready, messages_unacknowledged: unacknowledged }
+  return { messages: sum(messagesIn) + inStreams, messages_ready: ready, messages_unacknowledged: unacknowledged }
 }
 
 export function messageCounters(sum: Sum): Counters {

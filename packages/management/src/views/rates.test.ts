@@ -163,3 +163,16 @@ test('partial counters cause no false peak', () => {
   nowMs = 10_000
   expect(rate(rates, 1_100)).toEqual({ rate: 10 })
 })
+
+test.each([
+  ['has changed', 900, 1],
+  ['is the same', 100, 6],
+])('the history of a counter that %s after five minutes without a sample', (_, publish, length) => {
+  let nowMs = 0
+  const rates = new Rates(() => nowMs)
+  rate(rates, 100)
+  nowMs = 300_000
+  const query = new URLSearchParams('msg_rates_age=600&msg_rates_incr=60')
+  const { publish_details: details } = rates.of('q', { publish }, query).details({ publish }, 'msg_rates')
+  expect(details.samples).toHaveLength(length)
+})

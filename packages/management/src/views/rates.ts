@@ -15,10 +15,12 @@ const FIRST_INTERVAL_MS = 1_000
 export const HOUR_MS = 3_600_000
 export const DAY_MS = 24 * HOUR_MS
 /** How long samples keep their full resolution. Also the default retention. */
-const RECENT_MS = 600_000
+export const RECENT_MS = 600_000
 /** The resolution of older samples: up to an hour old, and beyond. */
 const HOUR_STEP_MS = 60_000
 const DAY_STEP_MS = 300_000
+/** A script may poll once a minute, and the console polls at least every 30 seconds. */
+const GAP_MS_MAX = 90_000
 /** Samples in one response, for each counter. */
 const SAMPLES_MAX = 1_000
 
@@ -204,7 +206,7 @@ class Growth {
     for (let timestamp = newestMs; timestamp >= newestMs - ageMs; timestamp -= stepMs) {
       while (points.length > 0 && (points.at(-1)?.atMs ?? 0) > timestamp) after = points.pop() ?? after
       const before = points.at(-1)
-      if (before === undefined) break
+      if (before === undefined || isUnobserved(subject, before, after)) break
       const share = timestamp === before.atMs ? 0 : (timestamp - before.atMs) / (after.atMs - before.atMs)
       samples.push({ sample: Math.round(before.value + (after.value - before.value) * share), timestamp })
     }
@@ -220,6 +222,14 @@ class Growth {
       samples,
     }
   }
+}
+
+type Point = { readonly atMs: number; readonly value: number }
+
+/** Whether a counter changed at an unknown time within a long gap. Interpolating it would show traffic that never was. */
+function isUnobserved({ retentionMs }: Subject, before: Point, after: Point): boolean {
+  // The gaps of a longer history come from thinning, and its charts say that they show averages.
+  return retentionMs === RECENT_MS && after.atMs - before.atMs > GAP_MS_MAX && after.value !== before.value
 }
 
 function latestRates({ names, samples }: Subject): Counters {

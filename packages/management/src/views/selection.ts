@@ -91,6 +91,11 @@ export function hasColumn(query: URLSearchParams, fields: RegExp): boolean {
   return columns === '' || fields.test(`${columns} ${query.get('sort') ?? ''}`)
 }
 
+/** Whether `columns` names the field. Some fields cost so much that a response has them only then. */
+export function isNamedColumn(query: URLSearchParams, name: string): boolean {
+  return query.get('columns')?.split(',').includes(name) === true
+}
+
 function columnsOf(paths: readonly (readonly string[])[]): Columns {
   const inner = grouped(paths, ([name]) => name ?? '')
   const subpaths = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)

@@ -16,7 +16,7 @@ import type {
   StreamSettings,
 } from '../schema/record.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
-import { NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
+import { ALL_SETTINGS, NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
 import {
   isApplied,
   OVERRIDES_OVERFLOW,
@@ -74,6 +74,20 @@ export function queueSettings(
   const variant = variants.get(key) ?? mergedSettings(declared, definition, isExclusive, defaults)
   sharedVariants.set(settings, variants.set(key, variant))
   return variant
+}
+
+/** The keys of a policy whose values do not apply, because an argument of the queue takes precedence. */
+export function overriddenPolicyKeys(
+  declared: FieldTable,
+  definition: PolicyDefinition = NO_POLICY,
+): readonly string[] {
+  return ALL_SETTINGS.flatMap((setting) => {
+    const key = setting.policy?.key
+    if (key === undefined || definition[key] === undefined) return []
+    if (setting.argument === SETTINGS.overflow.argument && definition[OVERRIDES_OVERFLOW] === true) return []
+    const applied = effectiveValue(setting, declared, definition)
+    return applied === effectiveValue(setting, EMPTY_TABLE, definition) ? [] : key
+  })
 }
 
 function mergedSettings(

@@ -14,6 +14,11 @@ import { type Degradation, degradationOf, slowNodes, unusableNodes } from './deg
 import { type FailureDomains, failureDomains } from './failure-domains.ts'
 import { lateReplicas } from './late-replicas.ts'
 
+/** More names would not fit beside a node. */
+const EXAMPLES_MAX = 5
+
+type QueueExample = { readonly vhost: string; readonly name: string }
+
 export type ClusterMember = {
   readonly name: string
   readonly type: 'disc' | 'ram'
@@ -28,6 +33,8 @@ export type ClusterMember = {
   readonly mirrors_in_step: number
   /** The queues that would become unavailable, or stop confirming, if this node stopped. */
   readonly queues_stopping: number
+  /** The first five of them in the vhosts that the user may see. */
+  readonly stopping_examples: readonly QueueExample[]
   /** Those of `queues_stopping` that are MQTT sessions without replicas, which `drain` moves to other nodes. */
   readonly sessions_to_move: number
   /** True if no queue depends on this node and a majority of the disc nodes would remain. */
@@ -68,6 +75,7 @@ interface QueueCounts {
   inSync: number
   stopping: number
   sessions: number
+  readonly examples: QueueExample[]
 }
 
 /** `sees`: whether the caller may see the names of a vhost's queues. By default, it may. */
@@ -79,7 +87,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
   const [snapshots, { answers }, counts, report] = await Promise.all([
     snapshotsOf(place, warnings),
     runOnAllNodes(place, nodeView, {}),
-    countQueues(place, members, unusable),
+    countQueues(place, members, unusable, sees),
     failureDomains(metadata, sees),
   ])
   const views = new Map(answers.map(({ member, value }) => [member.id, memberView(value)]))
@@ -94,7 +102,8 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
     members: members.map((member) => {
       const { led = 0, mirrors = 0, inSync = 0 } = counts.get(member.id) ?? {}
       const group = groupNodes(metadata, member.id) // These nodes stop together.
-      const total = (key: keyof QueueCounts): number => group.reduce((sum, id) => sum + (counts.get(id)?.[key] ?? 0), 0)
+      const total = (key: 'stopping' | 'sessions'): number =>
+        group.reduce((sum, id) => sum + (counts.get(id)?.[key] ?? 0), 0)
       const [stopping, sessions] = [total('stopping'), total('sessions')]
       // Without a majority no node is declared down, so only those that respond count as running.
       const remaining = disc.filter(({ id }) => !group.includes(id) && views.has(id) && !unusable.includes(id)).length
@@ -110,6 +119,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
         mirrors_in_sync: inSync,
         mirrors_in_step: inSync,
         queues_stopping: stopping,
+        stopping_examples: group.flatMap((id) => counts.get(id)?.examples ?? []).slice(0, EXAMPLES_MAX),
         sessions_to_move: sessions,
         may_be_stopped: !isNeeded && stopping === 0,
         view: views.get(member.id) ?? null,
@@ -134,12 +144,17 @@ async function countQueues(
   place: Place,
   members: readonly MemberRecord[],
   unusable: readonly NodeId[],
+  sees: (vhost: VhostName) => boolean = () => true,
 ): Promise<ReadonlyMap<NodeId, QueueCounts>> {
-  const counts = new Map(members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0, sessions: 0 }]))
-  const countStopping = (nodes: readonly NodeId[]): void => {
+  const counts = new Map<NodeId, QueueCounts>(
+    members.map(({ id }) => [id, { led: 0, mirrors: 0, inSync: 0, stopping: 0, sessions: 0, examples: [] }]),
+  )
+  const countStopping = ({ vhost, name }: QueueRecord, nodes: readonly NodeId[]): void => {
     for (const node of nodes) {
       const ofNode = counts.get(node)
-      if (ofNode !== undefined) ofNode.stopping += 1
+      if (ofNode === undefined) continue
+      ofNode.stopping += 1
+      if (ofNode.examples.length < EXAMPLES_MAX && sees(vhost)) ofNode.examples.push({ vhost, name })
     }
   }
   const slow = slowNodes(place.app)
@@ -163,13 +178,13 @@ async function countQueues(
     if (ofLeader !== undefined && isUnreplicatedSession(queue) && syncSet.length <= 1) ofLeader.sessions += 1
     const needed = neededNodes(queue, degraded)
     if (slow.length > 0 && neededNodes(queue, withoutSlow).length > needed.length) doubtful.push(queue)
-    else countStopping(needed)
+    else countStopping(queue, needed)
   })
   if (doubtful.length === 0) return counts
 
   const late = await lateReplicas(place, doubtful, slow) // SAFESTOP-1, as in the checks before a stop.
   for (const queue of doubtful)
-    countStopping(neededNodes(queue, { slow, unusable: [...unusable, ...(late.get(queue.uid) ?? [])] }))
+    countStopping(queue, neededNodes(queue, { slow, unusable: [...unusable, ...(late.get(queue.uid) ?? [])] }))
   return counts
 }
 

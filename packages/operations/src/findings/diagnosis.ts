@@ -25,6 +25,7 @@ import {
   findingOf,
   worstFirst,
 } from './finding.ts'
+import { upstreamFindings } from './link-findings.ts'
 import {
   clockFindings,
   domainFindings,
@@ -38,6 +39,7 @@ import {
   stallFindings,
 } from './local-findings.ts'
 import { mutedTest } from './mutes.ts'
+import { nackFindings, withMergedNacks } from './nack-findings.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
@@ -81,7 +83,7 @@ export async function diagnoseQueue(
     runOnAllNodes(place, workersOfQueue, { uid: record.uid }, WORKERS_TIMEOUT_MS),
   ])
   if (!answer.ok) return answer
-  const flow = [...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding)
+  const flow = withMergedNacks([...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding))
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
   const problems = flow.filter(({ type }) => type !== 'steady').map(shown)
   const ofPolicy = policyFindings(record, place.app.metadata)
@@ -101,7 +103,7 @@ async function streamFindings(place: Place, { vhost, name }: QueueRecord): Promi
 
 async function findingsOfNodes(place: Place): Promise<readonly Finding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  return answers.flatMap(({ value }) => value.map(decodeFinding))
+  return withMergedNacks(answers.flatMap(({ value }) => value.map(decodeFinding)))
 }
 
 function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boolean): Finding {
@@ -138,6 +140,7 @@ export async function clusterFindings(
     ...(isWhole ? await ofCluster(place) : []),
     ...replicas.found,
     ...fromNodes,
+    ...upstreamFindings(place.app.metadata).filter(({ object }) => 'vhost' in object && seesObject(object, sees)),
     ...replicas.ofPolicies,
   ])
   const byMuted = grouped(found, mutedTest(place.app.metadata))
@@ -227,7 +230,7 @@ export const flowOfQueue = defineQueueAction({
 
 export const workersOfQueue = defineAction({
   name: 'workerFindings',
-  summary: "List the problems of a queue's consumers on a node",
+  summary: "List the problems of a queue's consumers and publishers on a node",
   input: z.object({ uid: QUEUE_UID }),
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
@@ -235,7 +238,7 @@ export const workersOfQueue = defineAction({
     const queue = place.app.metadata.queueByUid(uid)
     const isOfQueue = ({ object }: Finding): boolean =>
       object.kind === 'queue' && object.vhost === queue?.vhost && object.name === queue.name
-    return ok(workerFindings(place).filter(isOfQueue).map(encodeFinding))
+    return ok([...workerFindings(place), ...nackFindings(place)].filter(isOfQueue).map(encodeFinding))
   },
 })
 

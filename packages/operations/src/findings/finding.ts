@@ -6,7 +6,7 @@ export type Severity = 'error' | 'warning' | 'info'
 
 type FindingObject =
   /** A `link` is a federation link, and has the name of its exchange or queue. A `vhost` has its name in both fields. */
-  | { readonly kind: 'queue' | 'shovel' | 'link' | 'vhost'; readonly vhost: string; readonly name: string }
+  | { readonly kind: 'queue' | 'shovel' | 'link' | 'policy' | 'vhost'; readonly vhost: string; readonly name: string }
   | { readonly kind: 'node' | 'cluster'; readonly name: string }
 
 type FindingDetails = {
@@ -37,6 +37,7 @@ export const CLUSTER_FINDINGS = {
   under_replicated: 'warning',
   paused: 'warning',
   policy_discards_messages: 'warning',
+  upstream_missing: 'warning',
   standby_lagging: 'warning',
   standby_incomplete: 'warning',
   switchover_stuck: 'warning',
@@ -59,6 +60,7 @@ export const NODE_FINDINGS = {
   dead_letters_blocked: 'warning',
   commits_blocked: 'warning',
   old_transaction: 'warning',
+  publishes_nacked: 'warning',
   no_consumers: 'warning',
   redelivery_loop: 'warning',
   slow_consumers: 'warning',

@@ -12,6 +12,8 @@ import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { type Finding, findingOf } from './finding.ts'
+import { linkFindings, shovelFindings } from './link-findings.ts'
+import { nackFindings } from './nack-findings.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { deadLetterTargets } from './queue-purpose.ts'
 import { workerFindings } from './worker-findings.ts'
@@ -36,22 +38,16 @@ export function queueContext(app: AppControl): QueueContext {
   }
 }
 
-/** The findings about this node's vhost alarms, stream replicas, workers, shovels and federation links. */
+/** The findings about this node's vhost alarms, stream replicas, workers, publishers, shovels and federation links. */
 export function serviceFindings({ app, node }: Place): readonly Finding[] {
-  const shovels = app.shovels.list().filter(({ state, isBlocked }) => state === 'terminated' || isBlocked)
-  const links = app.federationLinks.list().filter(({ state }) => state === 'error')
   return [
     ...vhostAlarmFindings({ app, node }),
     ...app.streamDamage().map((damage) => streamDamageFinding(damage, node.name)),
     ...futureStreamFindings(app),
     ...workerFindings({ app, node }),
-    ...shovels.map(({ vhost, name, isBlocked, reason, sinceMs }) => {
-      const facts = { state: isBlocked ? 'blocked' : 'terminated', reason, node: node.name }
-      return findingOf('shovel_down', { kind: 'shovel', vhost, name }, facts, isBlocked ? null : sinceMs)
-    }),
-    ...links.map(({ vhost, name, kind, upstream, reason, sinceMs }) =>
-      findingOf('link_down', { kind: 'link', vhost, name }, { type: kind, upstream, reason, node: node.name }, sinceMs),
-    ),
+    ...nackFindings({ app, node }),
+    ...shovelFindings({ app, node }),
+    ...linkFindings({ app, node }),
   ]
 }
 

@@ -20,6 +20,7 @@ const MUTABLE_TYPES = [
   'replicas_out_of_sync',
   'damaged',
   'dead_letters_blocked',
+  'publishes_nacked',
   'no_consumers',
   'stuck',
   'redelivery_loop',
@@ -42,6 +43,7 @@ const MUTABLE_TYPES = [
   'policy_discards_messages',
   'shovel_down',
   'link_down',
+  'upstream_missing',
   'standby_lagging',
   'standby_incomplete',
   'switchover_stuck',
@@ -51,12 +53,13 @@ const MUTABLE_TYPES = [
   'setting_differs',
 ] as const
 
-type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'setting' | 'shovel' | 'federation link'
+type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'setting' | 'policy' | 'shovel' | 'federation link'
 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   shovel_down: 'shovel',
   link_down: 'federation link',
+  upstream_missing: 'policy',
   node_down: 'node',
   node_degraded: 'node',
   node_stalled: 'node',
@@ -78,7 +81,7 @@ const FINDING_ARGUMENTS = [
   { name: 'code', text: 'Type or code of the finding, as shown by list_findings' },
   {
     name: 'name',
-    text: 'Name of the queue, node, zone, site, cluster, setting, shovel or federation link, as shown by list_findings',
+    text: 'Name of the queue, node, zone, site, cluster, setting, policy, shovel or federation link, as shown by list_findings',
   },
 ] as const
 
@@ -90,9 +93,9 @@ export const muteFinding = defineAction({
     name: z
       .string()
       .describe(
-        'The name of the queue, node, zone, site, cluster, shovel or federation link that the finding is about',
+        'The name of the queue, node, zone, site, cluster, policy, shovel or federation link that the finding is about',
       ),
-    vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, shovel or federation link'),
+    vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, policy, shovel or federation link'),
     muted: z.boolean(),
   }),
   permission: { tag: 'policymaker' },
@@ -102,8 +105,9 @@ export const muteFinding = defineAction({
     // Nodes of every version look a mute up by its code.
     const code = findingCode(type)
     const subject = MUTE_SUBJECTS[type] ?? 'queue'
-    const hasVhost = subject === 'queue' || subject === 'shovel' || subject === 'federation link'
-    const seesSubject = user === undefined || subject === 'queue' || user.isMonitor
+    const isForTenants = subject === 'queue' || subject === 'policy'
+    const hasVhost = isForTenants || subject === 'shovel' || subject === 'federation link'
+    const seesSubject = user === undefined || isForTenants || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
     const object = await objectNamed(context, subject, { vhost, name })
     // The mute of a deleted object can still be removed.
@@ -155,6 +159,7 @@ async function objectNamed(
 ): Promise<{ readonly name: string } | undefined> {
   const { metadata } = place.app
   if (subject === 'queue') return metadata.queue(vhost, name as QueueName) // The name is only looked up.
+  if (subject === 'policy') return [...metadata.policies(vhost)].find((policy) => policy.name === name)
   if (subject === 'node') return [...metadata.allMembers()].find((member) => member.name === name)
   if (subject === 'site') return [...metadata.allMembers()].some(({ site }) => site === name) ? { name } : undefined
   if (subject === 'cluster') return metadata.clusterName === name ? { name } : undefined

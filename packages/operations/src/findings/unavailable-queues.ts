@@ -2,12 +2,13 @@
 import { ok, type QueueUid } from '@warren/kernel'
 import { losesEveryCopy, type QueueRecord, removalLoss } from '@warren/model'
 import { z } from 'zod'
+import { observedMembers } from '../cluster/availability.ts'
 import type { LastKnownSize } from '../node/last-sizes.ts'
 import type { Place } from '../node/node-control.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { defineAction, refusal, seesVhost } from '../registry/action.ts'
 import { QUEUE_UID } from '../registry/fields.ts'
-import { memberNamed, membersOf, runOnAllNodes } from '../registry/run-action.ts'
+import { memberNamed, runOnAllNodes } from '../registry/run-action.ts'
 
 /** Per request: about 30 KiB of query and 300 KiB of response. */
 const ASKED_AT_ONCE = 5_000
@@ -31,7 +32,7 @@ export async function lastKnownSizes(
   place: Place,
   queues: readonly QueueRecord[],
 ): Promise<ReadonlyMap<QueueUid, LastKnownSize>> {
-  const members = membersOf(place)
+  const members = observedMembers(place)
   const down = queues.filter((queue) => isQueueDown(queue, members)).map(({ uid }) => uid)
   const newest = new Map<QueueUid, LastKnownSize>()
   for (let at = 0; at < down.length; at += ASKED_AT_ONCE) {
@@ -72,7 +73,7 @@ export const listUnavailableQueues = defineAction({
     const member = memberNamed(context, node)
     if (member === undefined) return refusal('missing', `node '${node}' is not a member of the cluster`)
 
-    const members = membersOf(context)
+    const members = observedMembers(context)
     const down = [...context.app.metadata.queues()].filter(
       (queue) => queue.leader === member.id && isQueueDown(queue, members),
     )

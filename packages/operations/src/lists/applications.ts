@@ -17,6 +17,12 @@ export function applicationOf(ownName: string): string {
   return name === '' ? ownName : name
 }
 
+/** The row needs the columns `user_provided_name` and `details`. An MQTT client is named by its client id. */
+export function applicationOfRow({ user_provided_name: given, details }: Row): string {
+  const clientId = (details as { readonly client_id?: string } | null | undefined)?.client_id // See `ConnectionFacts`.
+  return applicationOf(String(given || (clientId ?? '')))
+}
+
 export interface Application {
   readonly name: string
   readonly user: string
@@ -54,7 +60,7 @@ export function applicationFacts({ name, user, connections }: Application): Appl
 
 /** Sorted by number of connections, descending. */
 export function applicationsOf(rows: readonly Row[]): readonly Application[] {
-  const groups = grouped(rows, (row) => JSON.stringify([applicationOf(String(row['user_provided_name'])), row['user']]))
+  const groups = grouped(rows, (row) => JSON.stringify([applicationOfRow(row), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
     const [name, user] = JSON.parse(key) as [string, string] // Encoded above.
     return { name, user, connections }
@@ -63,7 +69,7 @@ export function applicationsOf(rows: readonly Row[]): readonly Application[] {
 }
 
 /** The HTTP API derives the rates from the last three. */
-const COLUMNS = 'user vhost user_provided_name client state channels peer_host pid recv_oct send_oct'.split(' ')
+const COLUMNS = 'user vhost user_provided_name details client state channels peer_host pid recv_oct send_oct'.split(' ')
 
 export const listApplications = defineAction({
   name: 'listApplications',

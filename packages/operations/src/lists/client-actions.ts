@@ -20,7 +20,7 @@ import {
 import type { Parse } from '../registry/entry-points.ts'
 import { STRINGS, VHOSTS } from '../registry/fields.ts'
 import { runOnNode } from '../registry/run-action.ts'
-import { applicationOf } from './applications.ts'
+import { applicationOfRow } from './applications.ts'
 import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,
@@ -200,12 +200,12 @@ async function selected(
   if (pid !== undefined) return [{ pid }]
   const { rows } = await rowsOf(
     context,
-    { what: 'connections', columns: ['pid', 'name', 'user', 'vhost', 'user_provided_name'] },
+    { what: 'connections', columns: ['pid', 'name', 'user', 'vhost', 'user_provided_name', 'details'] },
     isLocal,
   )
   const wanted = Object.entries(isLocal ? { ...fields, vhost: undefined } : fields)
   const found = rows
-    .map((row): Row => ({ ...row, application: applicationOf(String(row['user_provided_name'])) }))
+    .map((row): Row => ({ ...row, application: applicationOfRow(row) }))
     .filter((row) => wanted.every(([column, value]) => value === undefined || row[column] === value))
   return fields.name === undefined ? found : found.slice(0, 1)
 }

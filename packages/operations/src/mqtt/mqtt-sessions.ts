@@ -32,6 +32,8 @@ export type MqttSessionRow = {
   readonly expiry: number | null
   readonly subscriptions: number
   readonly messages_unacknowledged: number
+  /** The backlog in the session's queue. Only if `columns` names it, and the queue's leader responds. */
+  readonly messages_ready?: number
 }
 
 /** `total` counts the sessions of the vhosts, and `matches` those that match the search. */

@@ -216,6 +216,8 @@ export type NodeTotals = DeliveryTotals & {
   /** The message counts cover the queues that the node leads. */
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
+  /** In the streams that the node leads, which `messagesReady` does not include. Absent from 0.7.0. */
+  readonly streamMessages?: number
   readonly messagesDelayed: number
   readonly messagesDeadLettered: number
   readonly messageBytesReady: number

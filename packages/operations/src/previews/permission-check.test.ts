@@ -22,7 +22,8 @@ test.each([
   [{ user: 'nobody' }, false, 'no_user', null],
   [{ vhost: 'absent' }, false, 'no_vhost', null],
   [{ user: 'guest', vhost: 'other' }, false, 'no_permission', null],
-  [{ object: 'r' }, false, 'permission', WRITE],
+  [{ object: 'r', action: 'write', user: 'guest' }, true, 'permission', '.*'],
+  [{ object: 'amq.fanout' }, false, 'permission', WRITE],
   [{ object: 'amq.dropped.q' }, true, 'permission', WRITE],
   [{ object: 'amq.default' }, true, 'permission', WRITE],
   [{ object: SCHEDULE_EXCHANGE, action: 'read' }, false, 'no_permission', null],
@@ -86,3 +87,15 @@ test('a preview needs an existing vhost', async () => {
     fail({ kind: 'noSuchVhost', vhost: 'absent' }),
   )
 })
+
+test.each([
+  ['^team\\.', { allowed: true, publish_allowed: false }],
+  ['^amq\\.default$', { allowed: false, publish_allowed: true }],
+])(
+  'the answer about a queue says that publishing depends on amq.default, for the pattern %s',
+  async (write, answer) => {
+    const place = definedNode({ users: [user('ann')], permissions: [permission('ann', { write })] })
+    const question = { user: 'ann', vhost: '/', action: 'write', object: 'team.jobs' }
+    expect(await runAction(place, checkPermission, question)).toMatchObject(ok(answer))
+  },
+)

@@ -12,7 +12,7 @@ import {
 import { z } from 'zod'
 import { actionErrorText, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import type { CommandRows } from '../registry/entry-points.ts'
-import { USER, VHOST } from '../registry/fields.ts'
+import { exchangeName, USER, VHOST } from '../registry/fields.ts'
 
 const ACCESSES = ['configure', 'write', 'read'] as const
 const QUESTION = z.object({
@@ -42,6 +42,11 @@ export type PermissionAnswer = {
     /** The deciding pattern; null if there is none. */
     readonly pattern: string | null
   }
+  /**
+   * Whether the user can publish to a queue of this name, which takes write permission on `amq.default`. Present only
+   * for `write`, if it differs from `allowed`.
+   */
+  readonly publish_allowed?: boolean
 }
 
 export const checkPermission = defineAction({
@@ -49,7 +54,7 @@ export const checkPermission = defineAction({
   summary: 'Check whether a user has a permission',
   input: QUESTION,
   permission: { tag: 'management', user: ({ user }) => user },
-  run: ({ app }, question) => ok(decide(app.metadata, question)),
+  run: ({ app }, question) => ok(withPublishing(app.metadata, question, decide(app.metadata, question))),
   route: {
     at: 'POST /permission-check',
     section: 'Previews',
@@ -80,6 +85,19 @@ export const checkPermission = defineAction({
     },
   ],
 })
+
+/** Write permission on a queue only allows binding it, although most people who ask mean publishing. */
+function withPublishing(
+  metadata: Metadata,
+  question: z.output<typeof QUESTION>,
+  answer: PermissionAnswer,
+): PermissionAnswer {
+  const { vhost, action, object } = question
+  const isExchange = metadata.exchange(vhost, exchangeName(object)) !== undefined
+  if (action !== 'write' || isExchange || answer.by.kind !== 'permission') return answer
+  const { allowed } = decide(metadata, { ...question, object: 'amq.default' })
+  return allowed === answer.allowed ? answer : { ...answer, publish_allowed: allowed }
+}
 
 function decide(metadata: Metadata, question: z.output<typeof QUESTION>): PermissionAnswer {
   const { user, vhost, action, routingKey } = question

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, seesUser, seesVhost } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
-import { runOnAllNodes } from '../registry/run-action.ts'
+import { runOnAllNodes, visibleMembers } from '../registry/run-action.ts'
 
 /** For each cause, so that a frequent cause hides no other. */
 const EVENTS_PER_CAUSE_MAX = 100
@@ -106,7 +106,12 @@ export const listRefusals = defineAction({
         if (!seesCount(context, entry)) addCount(causes, entry, value)
       }
     }
-    return ok({ causes: [...causes.values()].sort(byGroupAndName), events: newest(events), warnings })
+    const down = visibleMembers(context).filter(({ id, running }) => !running && id !== context.node.id)
+    return ok({
+      causes: [...causes.values()].sort(byGroupAndName),
+      events: newest(events),
+      warnings: [...warnings, ...down.map(({ name }) => `node ${name} is down, so its refusals are not included`)],
+    })
   },
   route: { at: 'GET /refusals /refusals/:vhost', section: 'Troubleshooting', responds: 'json' },
   commands: [

@@ -4,6 +4,7 @@ import { type FieldTable, plainToTable, tableToPlain } from '@warren/codec'
 import { ok } from '@warren/kernel'
 import { admittanceOf, type BindingRecord, isBelowMinimum, type Json, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
+import { observedMembers } from '../cluster/availability.ts'
 import { headerFilter } from '../messages/message-options.ts'
 import { stringsIn } from '../messages/message-view.ts'
 import type { Place } from '../node/node-control.ts'
@@ -11,7 +12,6 @@ import type { StatisticsJson } from '../node/node-reports.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { EXCHANGE, exchangeName, VHOST } from '../registry/fields.ts'
-import { membersOf } from '../registry/run-action.ts'
 
 const TABLE = z.custom<FieldTable>().default([])
 const SAMPLE_MESSAGE = z.object({
@@ -28,11 +28,12 @@ const SAMPLE_MESSAGE = z.object({
 type SampleMessage = z.output<typeof SAMPLE_MESSAGE>
 
 /**
- * `drops_first`: the queue accepts the message and drops its oldest one. `expires`: the message expires unless a
- * consumer is waiting. `unsafe`: too few replicas are in sync, so the message would not be confirmed.
+ * `drops_first`: the queue accepts the message and drops its oldest one. `dropped`: the message alone exceeds the
+ * length limit. `expires`: the message expires unless a consumer is waiting.
+ * `unsafe`: too few replicas are in sync, so the message would not be confirmed.
  */
 type RouteOutcomeCode =
-  | ('taken' | 'drops_first' | 'expires' | 'refused' | 'refused_dead_lettered')
+  | ('taken' | 'drops_first' | 'dropped' | 'expires' | 'refused' | 'refused_dead_lettered')
   | ('unsafe' | 'down' | 'unknown')
 
 export type FollowedRoute = {
@@ -99,7 +100,7 @@ async function followed(place: Place, message: SampleMessage): Promise<Outcome<F
   const route = app.metadata.router.explain(vhost, exchange, { routingKey, extraKeys, headers, properties })
   if (route === undefined) return refusal('missing', 'Exchange not found')
   const queues = route.queues.slice(0, QUEUES_MAX)
-  const members = membersOf({ app })
+  const members = observedMembers({ app })
   const up = queues.filter((queue) => !isQueueDown(queue, members))
   const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
   const truncated = route.isCut || route.queues.length > queues.length
@@ -128,7 +129,8 @@ function outcomeAt(
   if (isBelowMinimum(queue)) return 'unsafe'
 
   const admittance = admittanceOf(queue.settings, numbers.messagesReady, numbers.messageBytesReady, { bodyBytes })
-  if (admittance === 'dropsHead') return 'drops_first'
+  if (admittance === 'dropsHead')
+    return admittanceOf(queue.settings, 0, 0, { bodyBytes }) === 'dropsHead' ? 'dropped' : 'drops_first'
   if (admittance === 'refusedAndDeadLettered') return 'refused_dead_lettered'
   if (admittance === 'refused') return 'refused'
   return queue.settings.messageTtlMs === 0 || Number(expiration) === 0 ? 'expires' : 'taken'

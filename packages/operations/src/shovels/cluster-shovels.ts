@@ -10,6 +10,7 @@ import { type ActionContext, defineAction, refusal, seesVhost } from '../registr
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
 import { type NodeAnswers, runOnAllNodes } from '../registry/run-action.ts'
+import { linkBlockage } from './blockage.ts'
 
 export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }
 export type ListedLink = FederationLinkStatus & { readonly node: string }
@@ -240,7 +241,7 @@ function linkRow(link: ListedLink) {
     queue: isQueue ? link.name : '',
     upstream_queue: isQueue ? link.upstreamName : '',
     consumer_tag: isQueue ? link.consumerTag : '',
-    error: link.reason ?? '',
+    error: link.reason ?? linkBlockage(link)?.reason ?? '',
     last_changed: new Date(link.sinceMs).toISOString().slice(0, 19).replace('T', ' '),
     node: link.node,
   }

@@ -10,6 +10,7 @@ export function nodeTotals(broker: Broker): NodeTotals {
   return {
     ...sumOf(protocols.map(({ sums }) => sums)),
     ...queueSums(broker),
+    streamMessages: broker.directory.streams.ledMessageCount(),
     messagesPagedOut: broker.directory.messageLog.paging.pagedOutMessages,
     diskReads: broker.directory.messageLog.paging.readCount,
     vhostBytes: Array.from(counters.vhostBytes, ([vhost, [received, sent]]) => [vhost, received, sent]),

@@ -129,6 +129,7 @@ const BY_TAG: readonly Row[] = [
     true,
     `GET /vhosts/:vhost/overview
     GET /alarms
+    GET /availability
     GET /findings
     GET /vhosts/:vhost/findings
     GET /workload

@@ -70,6 +70,7 @@ export const NO_STREAMS: StreamPlugin = {
   sizes: () => [],
   damage: () => [],
   futureStreams: () => [],
+  ledMessageCount: () => 0,
   laneChanged() {},
   writable() {},
   record: () => 'taken',

@@ -4,9 +4,11 @@ import {
   federationStatus,
   type ListedLink,
   type ListedShovel,
+  linkBlockage,
   restartFederationLink,
   restartShovel,
   SHOVEL,
+  shovelBlockage,
   shovelStatus,
 } from '@warren/operations'
 import type { FederationLink, ShovelJson } from '@warren/operations/types'
@@ -58,7 +60,10 @@ export const SHOVEL_ROUTES: Resources = {
 }
 
 async function shown(call: Call): Promise<JsonObject[]> {
-  return (await performAtPath(call, shovelStatus)).map(shovelJson)
+  return (await performAtPath(call, shovelStatus)).map((shovel) => ({
+    ...shovelJson(shovel),
+    ...trafficJson(call, shovel),
+  }))
 }
 
 async function showShovel(call: Call): Promise<Reply> {
@@ -77,7 +82,8 @@ function shovelJson(shovel: ListedShovel): ShovelJson {
     state,
   }
   if (state === 'starting') return facts
-  if (state === 'terminated') return { ...facts, reason: shovel.reason }
+  if (state === 'terminated')
+    return { ...facts, reason: shovel.reason, ...(shovel.willRetry === false && { will_retry: false }) }
   const ends = {
     src_uri: shovel.source,
     src_protocol: shovel.sourceAddress === undefined ? 'amqp091' : 'amqp10',
@@ -93,7 +99,17 @@ function shovelJson(shovel: ListedShovel): ShovelJson {
     dest_exchange_key: shovel.destinationExchangeKey,
   }
   const given = Object.entries(ends).filter(([, value]) => value !== null)
-  return { ...facts, ...Object.fromEntries(given), blocked_status: shovel.isBlocked ? 'blocked' : 'running' }
+  const blockage = shovelBlockage(shovel)
+  const blocked = blockage && { blocked_status: 'blocked', blocked_reason: blockage.reason }
+  return { ...facts, ...Object.fromEntries(given), blocked_status: 'running', ...blocked }
+}
+
+/** Specific to Warren. */
+function trafficJson({ growthOf }: Call, { vhost, name, state, traffic }: ListedShovel): ShovelJson {
+  if (state !== 'running' || traffic === undefined) return {}
+  const counters = { confirm: traffic.confirmed, nack: traffic.nacked }
+  const stats = growthOf(`shovel ${JSON.stringify([vhost, name])}`, counters).details(counters, 'msg_rates')
+  return { messages_unconfirmed: traffic.unconfirmed, message_stats: stats }
 }
 
 /** RabbitMQ's format, in which the hour has no leading zero: `2026-12-22 7:47:02`. */
@@ -111,13 +127,14 @@ async function listLinks(call: Call, onlyDown: boolean): Promise<Items> {
 /** The counters of RabbitMQ's local channel of a link, which Telegraf reports. */
 function localChannelJson({ growthOf }: Call, { id, traffic }: ListedLink): Pick<FederationLink, 'local_channel'> {
   if (traffic === undefined) return {}
-  const counters = { publish: traffic.published, confirm: traffic.confirmed }
+  const counters = { publish: traffic.published, confirm: traffic.confirmed, nack: traffic.nacked ?? 0 }
   const stats = growthOf(`federation link ${id}`, counters).details(counters, 'msg_rates')
   return { local_channel: { messages_unconfirmed: traffic.unconfirmed, message_stats: stats } }
 }
 
 function linkJson(link: ListedLink): FederationLink & JsonObject {
   const { node, kind, name, upstreamName, vhost, upstream, id, state, uri } = link
+  const blockage = linkBlockage(link)
   return {
     node,
     ...(kind === 'exchange'
@@ -129,6 +146,7 @@ function linkJson(link: ListedLink): FederationLink & JsonObject {
     id,
     status: state,
     ...(link.reason === null ? {} : { error: link.reason }),
+    ...(blockage && { blocked_reason: blockage.reason }),
     uri,
     timestamp: linkTime(link.sinceMs),
   }

@@ -1,12 +1,14 @@
 /** Browsing the messages of a queue, retained MQTT messages and MQTT sessions, without changing them. */
 
 import { Readable } from 'node:stream'
+import type { QueueName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import {
   type ActionInput,
   browseMessages,
   browseScheduled,
   listMqttSessions,
+  type MqttSessionRow,
   readMessageBody,
   runOnQueue,
   showMessage,
@@ -31,10 +33,19 @@ import {
   type QueryShape,
   type Resources,
 } from '../../endpoint/endpoint.ts'
-import { vhostsOf } from '../../endpoint/lookups.ts'
+import { statisticsOf, vhostsOf } from '../../endpoint/lookups.ts'
 import { badRequest, existing, notFound } from '../../http/http-error.ts'
 import { json, type Reply } from '../../http/reply.ts'
-import { pageOf, pageReply, selected, slicePage, sorted, sortPath, withColumns } from '../../views/selection.ts'
+import {
+  isNamedColumn,
+  pageOf,
+  pageReply,
+  selected,
+  slicePage,
+  sorted,
+  sortPath,
+  withColumns,
+} from '../../views/selection.ts'
 import { decompressPayload } from './decompress.ts'
 
 const PAYLOAD_QUERY: QueryShape = {
@@ -164,13 +175,31 @@ async function sessions(call: Call): Promise<Reply> {
   const input = { vhosts: vhostsOf(call), includesEnded: query.get('ended') === 'true' }
   if (page === undefined || query.get('use_regex') === 'true') {
     const { rows, warnings } = await perform(call, listMqttSessions, input)
-    return withWarnings(call, selected(rows, query, true), warnings)
+    return withWarnings(call, selected(await withBacklogs(call, rows), query, true), warnings)
   }
   const isInOrder = sortPath(query).length === 0 && query.get('sort_reverse') !== 'true'
   const search = { contains: query.get('name') ?? undefined, limit: isInOrder ? page.number * page.size : undefined }
   const { rows, total, matches, warnings } = await perform(call, listMqttSessions, { ...input, ...search })
-  const items = slicePage(page, sorted([...rows], query)).map(withColumns(query))
+  const items = (await withBacklogs(call, slicePage(page, sorted([...rows], query)))).map(withColumns(query))
   return withWarnings(call, pageReply(page, items, { filtered: matches, total }), warnings)
+}
+
+/** Asks the leaders of the sessions' queues, so it does nothing unless `columns` names the field. */
+async function withBacklogs(call: Call, rows: readonly MqttSessionRow[]): Promise<readonly MqttSessionRow[]> {
+  if (!isNamedColumn(call.query, 'messages_ready')) return rows
+  const queues = rows.map(
+    ({ vhost, queue }) =>
+      queue === null ? undefined : call.app.metadata.queue(vhost as VhostName, queue as QueueName), // Only looked up.
+  )
+  const numbers = await statisticsOf(
+    call,
+    queues.filter((queue) => queue !== undefined),
+  )
+  return rows.map((row, index) => {
+    const queue = queues[index]
+    const ready = queue && numbers.get(queue.uid)?.messagesReady
+    return ready === undefined ? row : { ...row, messages_ready: ready }
+  })
 }
 
 async function retainedMessage(call: Call): Promise<Reply> {
