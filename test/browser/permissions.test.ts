@@ -15,6 +15,7 @@ const COMMON = [
   'Connections',
   'Channels',
   'Consumers',
+  'Nacks and drops',
   'Policies',
   'Jobs',
   'Virtual hosts',
@@ -75,7 +76,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect((await links.allTextContents()).toSorted()).toEqual(menu.toSorted())
     for (const title of menu) {
       await links.filter({ hasText: title }).click()
-      await page.getByRole('heading', { level: 1, name: title }).waitFor()
+      await page.getByRole('heading', { level: 1, name: title.split(' ')[0] }).waitFor()
       await page.locator('.loading').first().waitFor({ state: 'detached' })
       if (title === 'Policies')
         expect(await buttons()).toEqual(tag === 'policymaker' || isAdministrator ? ['Add a policy'] : [])
@@ -87,7 +88,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['limits'])
     await page.locator('.empty').waitFor()
     await tour.open(['connections'])
-    await page.getByText(isMonitor ? 'of-guest' : 'No connections.').waitFor()
+    await page.getByText(isMonitor ? 'of-guest' : 'other users’ clients').waitFor()
     if (!isMonitor) return
     await page.getByLabel('select all rows on this page').check()
     await page.getByText('1 connection selected').waitFor()

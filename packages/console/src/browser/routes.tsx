@@ -63,8 +63,8 @@ const SHOVELS: Readonly<Record<number, Open>> = {
   2: pageInVhost(ShovelPage),
 }
 
-/** Keyed by the first path segment, then by the number of remaining segments. */
-const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
+/** Keyed by the first path segment, then by the number of remaining segments. A browser test opens every entry. */
+export const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   '': { 0: page('Overview', OverviewPage) },
   queues: { 0: page('Queues', QueuesPage), 2: pageInVhost(QueuePage) },
   streams: { 0: page('Streams', StreamsPage), 2: pageInVhost(SuperStreamPage) },

@@ -21,8 +21,8 @@ import {
   type NodeSnapshot,
   type Place,
   QUEUE_STATES,
-  shovelBlockage,
   replicasInSync,
+  shovelBlockage,
 } from '@warren/operations'
 import { familyLines, type Labels, labelText, type Sample } from './exposition.ts'
 import { failureDomainLines } from './failure-domain-metrics.ts'

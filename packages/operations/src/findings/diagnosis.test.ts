@@ -32,7 +32,13 @@ const HOLDERS = ['amy', 'bob'].map((user) => ({ user, channel: user, consumer_ta
 const PLACE = {
   node: { id: 'a' },
   app: {
-    metadata: { members: () => MEMBERS, allMembers: () => MEMBERS, vhosts: () => [], queues: () => [], parameters: () => [] },
+    metadata: {
+      members: () => MEMBERS,
+      allMembers: () => MEMBERS,
+      vhosts: () => [],
+      queues: () => [],
+      parameters: () => [],
+    },
     askPeer: async (_id: string, { kind }: { kind: string }) =>
       ok({ heldByConsumer: HOLDERS, workerFindings: [] }[kind] ?? FINDINGS),
   },

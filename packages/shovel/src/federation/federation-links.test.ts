@@ -220,7 +220,14 @@ describe('queue federation', () => {
     const { source, destination, links } = await new Node('queue', { 'ack-mode': mode }).follow()
     source.deliver({}, {}, {})
     if (destination.received('confirm.select').length > 0) destination.ack(1)
-    expect(links.list()[0].traffic).toEqual({ published: 3, confirmed, unconfirmed, nacked: 0, nackedSinceMs: null, isBlocked: false })
+    expect(links.list()[0].traffic).toEqual({
+      published: 3,
+      confirmed,
+      unconfirmed,
+      nacked: 0,
+      nackedSinceMs: null,
+      isBlocked: false,
+    })
   })
 
   test('after a failure the link takes one message, and then its prefetch count again (RECONNECT-1)', async () => {

@@ -18,6 +18,7 @@ import { isMonitor, signOut, user } from '../state/session.ts'
 import { REFRESHES, refresh, THEMES, theme, zone } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
 import { counted, RATES_ARE_MEANS } from '../text/amounts.ts'
+import { AvailabilityNotice } from './availability-notice.tsx'
 import { Keys } from './keys.tsx'
 import { menu } from './menu.ts'
 import { isSearchOpen, SearchDialog } from './search-dialog.tsx'
@@ -74,7 +75,7 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
 }
 
 /** Pages that accept a `vhost` query parameter. */
-const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'consumers', 'policies'])
+const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'consumers', 'refusals', 'policies'])
 
 function Menu(): JSX.Element {
   const here = address.value.path[0] ?? ''
@@ -129,6 +130,7 @@ function Alarms(): JSX.Element {
           This page was last updated at <At ms={atMs} />. The console keeps retrying.
         </Notice>
       ) : null}
+      <AvailabilityNotice key={address.value.path.join('/')} />
       {blocking.length === 0 ? null : <BlockingAlarms alarms={blocking} />}
     </div>
   )
@@ -204,7 +206,7 @@ function useClusterState(): void {
   useEffect(() => {
     if (loadedPermissions === undefined) return
     if (vhosts.value.length === 0 && loadedPermissions.some(({ vhost }) => vhost === '/')) void checkProxy()
-    hasNoVhost.value = loadedPermissions.length === 0
+    hasNoVhost.value = !loadedPermissions.some((permissions) => permissions.has_access)
     vhosts.value = loadedPermissions.map(({ vhost }) => vhost)
   }, [loadedPermissions])
   useEffect(() => {

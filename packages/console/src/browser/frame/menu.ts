@@ -7,6 +7,8 @@ interface MenuEntry {
   readonly title: string
   readonly icon: IconName
   readonly isAllowed?: () => boolean
+  /** Further words by which the search finds the page. */
+  readonly keywords?: string
   /** Other pages for which this entry is highlighted. */
   readonly also?: readonly string[]
 }
@@ -17,10 +19,11 @@ const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'queues', title: 'Queues', icon: 'queues' },
     { to: 'streams', title: 'Streams', icon: 'streams' },
     { to: 'exchanges', title: 'Exchanges', icon: 'exchanges' },
-    { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications', 'refusals'] },
+    { to: 'connections', title: 'Connections', icon: 'connections', also: ['applications'] },
     { to: 'channels', title: 'Channels', icon: 'channels' },
     { to: 'consumers', title: 'Consumers', icon: 'consumers' },
     { to: 'mqtt', title: 'MQTT', icon: 'mqtt', also: ['mqtt-retained'] },
+    { to: 'refusals', title: 'Nacks and drops', icon: 'warning', keywords: 'disconnects refusals rejected' },
     {
       to: 'cluster',
       title: 'Cluster',

@@ -20,6 +20,7 @@ import { menu } from './menu.ts'
 interface Entry {
   readonly kind: string
   readonly title: string
+  readonly keywords?: string | undefined
   readonly run: () => void
 }
 
@@ -136,7 +137,14 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
 function actions(text: string): readonly Entry[] {
   const pages = menu()
     .flat()
-    .map(({ to, title }): Entry => ({ kind: 'page', title, run: () => go(to === '' ? '#/' : hashOf([to])) }))
+    .map(
+      ({ to, title, keywords }): Entry => ({
+        kind: 'page',
+        title,
+        keywords,
+        run: () => go(to === '' ? '#/' : hashOf([to])),
+      }),
+    )
   const additions: readonly Entry[] = [
     { kind: 'action', title: 'Add a queue', run: () => go(hashOf(['queues'], { form: 'add' })) },
     { kind: 'action', title: 'Add an exchange', run: () => go(hashOf(['exchanges'], { form: 'add' })) },
@@ -153,6 +161,6 @@ function actions(text: string): readonly Entry[] {
   ]
   const wanted = text.trim().toLowerCase()
   return [...pages, ...others]
-    .filter(({ title }) => title.toLowerCase().includes(wanted))
+    .filter(({ title, keywords = '' }) => `${title} ${keywords}`.toLowerCase().includes(wanted))
     .slice(0, wanted === '' ? 8 : 5)
 }

@@ -3,6 +3,7 @@
 import type { FoundObject } from '@warren/operations/types'
 import type { ComponentChildren, JSX } from 'preact'
 import { type ApiError, withQuery } from '../state/api.ts'
+import { availability } from '../state/cluster.ts'
 import { useLive } from '../state/live.ts'
 import { addressOfObject, wordOf } from '../text/similar-names.ts'
 import { Icon } from './icon.tsx'
@@ -50,8 +51,9 @@ export function Failure({ error, what, name }: FailureProps): JSX.Element {
 }
 
 function meaning({ status, message }: ApiError): string {
-  if (status === 404) return 'The object may have been deleted or renamed.'
-  return message
+  if (status !== 404) return message
+  const isNodeMissing = (availability.value?.missing_nodes.length ?? 0) > 0
+  return `The object may have been closed, deleted or renamed${isNodeMissing ? ', or be on a node that does not respond' : ''}.`
 }
 
 export function Loading(): JSX.Element {

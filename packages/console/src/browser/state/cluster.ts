@@ -1,12 +1,15 @@
 /** Cluster state shared by all pages: name, colour, nodes, alarms and visible vhosts. */
 import { computed, signal } from '@preact/signals'
-import type { Alarm, Node } from '@warren/operations/types'
+import type { Alarm, Availability, Node } from '@warren/operations/types'
 import { visibleText } from '../text/visible-text.ts'
 
 export const clusterName = signal('')
 export const vhosts = signal<readonly string[]>([])
 /** Empty for users without the monitoring tag. */
 export const nodes = signal<readonly Node[]>([])
+
+/** Undefined while loading. */
+export const availability = signal<Availability | undefined>(undefined)
 
 export const hasVhosts = computed(() => vhosts.value.length > 1)
 export const hasNodes = computed(() => nodes.value.length !== 1)

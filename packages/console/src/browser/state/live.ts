@@ -7,7 +7,7 @@ import { isOver } from './session.ts'
 import { refresh } from './settings.ts'
 
 export interface Live<Value> {
-  /** The last successful response. */
+  /** The last successful response. Undefined once the object no longer exists. */
   readonly value: Value | undefined
   /** The path that `value` came from. */
   readonly path: string
@@ -105,7 +105,7 @@ class Watch<Value> {
       const isLost = failure.status === 0 || (failure.status >= 500 && !failure.isPeerFailure)
       this.#failures = isLost ? this.#failures + 1 : 0
       lastResponse.value = { ...lastResponse.peek(), isLost }
-      this.#tell((before) => ({ ...before, error: failure }))
+      this.#tell((before) => ({ ...(failure.status === 404 ? NOTHING : before), error: failure }))
     }
     this.#isAsking = false
     this.#rest(performance.now() - startedMs)

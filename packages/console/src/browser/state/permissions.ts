@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks'
 import { apiPath } from './api.ts'
 import { vhosts } from './cluster.ts'
 import { useLive } from './live.ts'
+import { isMonitor } from './session.ts'
 
 const NONE: Permissions = { configure: false, write: false, read: false, publish: false }
 
@@ -35,6 +36,12 @@ export function useVhostPermissions(): readonly VhostPermissions[] | undefined {
 export function usableVhosts(access?: Access): readonly string[] {
   const usable = vhostPermissions.value?.filter((permissions) => permissions[access ?? 'has_access'])
   return usable?.map(({ vhost }) => vhost) ?? vhosts.value
+}
+
+/** Undefined while loading. A user without the monitoring tag is not told whether further vhosts exist. */
+export function mayLackVhosts(): boolean | undefined {
+  if (!isMonitor.value) return true
+  return vhostPermissions.value?.some((permissions) => !permissions.has_access)
 }
 
 /** Whether the user has `access` to some names in `vhost`, or in any vhost if it is omitted. */

@@ -91,10 +91,12 @@ function LastLogin({ user: { last_login: atMs } }: { readonly user: UserRecord }
 }
 
 export function UsersPage(): JSX.Element {
-  const permissions = useLive<readonly Permission[]>('api/permissions').value ?? []
+  const { value: permissions, error } = useLive<readonly Permission[]>('api/permissions')
+  if (permissions === undefined) return <LoadState value={permissions} error={error} what="users" />
   return (
     <>
       <ListPage<UserRecord>
+        dependsOn={[]}
         noun="user"
         title="Users"
         path="api/users"
@@ -157,8 +159,8 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
           )
         }
       />
-      <LoadState value={user && permissions} error={error} what={`user ${name}`} name={name} />
-      {user === undefined || permissions === undefined ? null : (
+      <LoadState value={user && permissions && topics} error={error} what={`user ${name}`} name={name} />
+      {user === undefined || permissions === undefined || topics === undefined ? null : (
         <>
           {permissions.length === 0 ? (
             <Notice tone="fair" title="This user has no access to any virtual host and cannot connect.">
@@ -169,7 +171,7 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
             <PermissionTable permissions={permissions} end="vhost" />
           </Section>
           <Section title="Topic permissions" actions={<FormLink form="topic">Add</FormLink>}>
-            <TopicTable permissions={topics ?? []} end="vhost" />
+            <TopicTable permissions={topics} end="vhost" />
           </Section>
           <Section title="Check a permission">
             <PermissionCheck user={name} vhost={permissions[0]?.vhost ?? '/'} />
@@ -226,7 +228,12 @@ function PermissionCheck({ user, vhost: first }: { readonly user: string; readon
         <TextField label="Routing key" value={key} onChange={setKey} placeholder="any" />
       </div>
       <div aria-live="polite">
-        {answer === undefined ? null : <Notice tone={answer.allowed ? 'good' : 'fair'} title={answerText(answer)} />}
+        {answer === undefined ? null : (
+          <Notice
+            tone={answer.allowed && answer.publish_allowed !== false ? 'good' : 'fair'}
+            title={answerText(answer)}
+          />
+        )}
       </div>
     </>
   )

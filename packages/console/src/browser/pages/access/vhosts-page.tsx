@@ -8,6 +8,7 @@ import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { GapNote } from '../../parts/gaps.tsx'
 import { type Column, countColumn, rateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
@@ -81,6 +82,7 @@ export function VhostsPage(): JSX.Element {
   return (
     <>
       <ListPage<Vhost>
+        dependsOn={['nodes']}
         noun="vhost"
         title="Virtual hosts"
         path="api/vhosts"
@@ -172,7 +174,7 @@ function VhostForm({ vhost }: { readonly vhost: Vhost | undefined }): JSX.Elemen
 
 export function VhostPage({ name }: { readonly name: string }): JSX.Element {
   const { value: vhost, error } = useLive<Vhost>(withQuery(apiPath('vhosts', name), UNKNOWN_RATES))
-  const permissions = useLive<readonly Permission[]>(apiPath('vhosts', name, 'permissions')).value ?? []
+  const permissions = useLive<readonly Permission[]>(apiPath('vhosts', name, 'permissions'))
   return (
     <>
       <PageHead
@@ -202,11 +204,13 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
               { name: 'Unacknowledged', value: countText(vhost.messages_unacknowledged ?? 0) },
               { name: 'Incoming', value: <PerSecond of={rateOrZero(vhost.message_stats, 'publish')} /> },
               { name: 'Outgoing', value: <PerSecond of={rateOrZero(vhost.message_stats, 'deliver_get')} /> },
-              { name: 'Users', value: countText(permissions.length) },
+              { name: 'Users', value: countText(permissions.value?.length) },
             ]}
           />
+          <GapNote dependsOn={['nodes']} />
           <Section title="Permissions">
-            <PermissionTable permissions={permissions} end="user" />
+            <LoadState {...permissions} what="permissions" />
+            {permissions.value === undefined ? null : <PermissionTable permissions={permissions.value} end="user" />}
           </Section>
           <div class="columns">
             <Section title="Limits">

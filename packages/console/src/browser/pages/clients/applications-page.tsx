@@ -98,6 +98,7 @@ async function closeAll({ name, user: of }: Named): Promise<void> {
 export function ApplicationsPage(): JSX.Element {
   return (
     <ListPage<Application>
+      dependsOn={['nodes', 'users']}
       noun="application"
       title="Applications"
       path={vhostPath('applications')}

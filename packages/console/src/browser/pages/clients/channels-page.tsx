@@ -68,6 +68,7 @@ export const CHANNEL_COLUMNS: readonly Column<Channel>[] = [
 export function ChannelsPage(): JSX.Element {
   return (
     <ListPage<Channel>
+      dependsOn={['nodes', 'users']}
       noun="channel"
       title="Channels"
       path={belowVhostPath('channels')}
@@ -111,6 +112,7 @@ export function ChannelPage({ name }: { readonly name: string }): JSX.Element {
               rows={consumers}
               keyOf={consumerKey}
               empty="None."
+              dependsOn={[]}
             />
           </Section>
         </>

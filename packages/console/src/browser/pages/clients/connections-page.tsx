@@ -125,6 +125,7 @@ export function ConnectionsPage(): JSX.Element {
   const asked = askedClients()
   return (
     <ListPage<Connection>
+      dependsOn={['nodes', 'users']}
       noun="connection"
       title="Connections"
       path={withQuery(belowVhostPath('connections'), { ...asked })}
@@ -147,14 +148,9 @@ export function ConnectionsPage(): JSX.Element {
         </>
       }
       actions={
-        <>
-          <a class="button" href={hashOf(['refusals'])}>
-            Nacks and disconnects
-          </a>
-          <a class="button" href={hashOf(['applications'])}>
-            By application
-          </a>
-        </>
+        <a class="button" href={hashOf(['applications'])}>
+          By application
+        </a>
       }
       fields={['user']}
       bulk={(connections, clear) =>
@@ -175,7 +171,7 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
   const columns = relevantColumns(CHANNEL_COLUMNS)
   const channels = useLive<readonly Channel[]>(
     withQuery(apiPath('connections', name, 'channels'), columnsQuery(columns)),
-  ).value
+  )
   return (
     <>
       <PageHead
@@ -210,7 +206,17 @@ export function ConnectionPage({ name }: { readonly name: string }): JSX.Element
             </Section>
           </div>
           <Section title="Channels">
-            <Table label="Channels" columns={columns} rows={channels ?? []} keyOf={channelKey} empty="None." />
+            <LoadState {...channels} what="channels" />
+            {channels.value === undefined ? null : (
+              <Table
+                label="Channels"
+                columns={columns}
+                rows={channels.value}
+                keyOf={channelKey}
+                empty="None."
+                dependsOn={[]}
+              />
+            )}
           </Section>
         </>
       )}

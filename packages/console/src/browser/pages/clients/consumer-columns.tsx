@@ -98,6 +98,7 @@ export const CONSUMER_COLUMNS: readonly Column<Consumer>[] = [
 export function ConsumersPage(): JSX.Element {
   return (
     <ListPage<Consumer>
+      dependsOn={['nodes', 'vhosts', 'users']}
       noun="consumer"
       title="Consumers"
       path={vhostPath('consumers')}

@@ -5,13 +5,16 @@ import type { JSX } from 'preact'
 import { AddressChoice } from '../../parts/choice.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { Icon } from '../../parts/icon.tsx'
 import { type Column, countColumn, relevantColumns, textColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
-import { Name, QueueLink, Tag, type Tone } from '../../parts/name.tsx'
+import { Name, QueueLink, Tag, TextList, type Tone } from '../../parts/name.tsx'
 import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { address } from '../../state/address-bar.ts'
+import { address, changeQuery } from '../../state/address-bar.ts'
 import { useLive } from '../../state/live.ts'
+
+const DEPENDENCIES = ['nodes', 'vhosts', 'users'] as const
 
 const GROUPS: Readonly<Record<RefusalRow['group'], { readonly text: string; readonly tone: Tone }>> = {
   failure: { text: 'failure', tone: 'bad' },
@@ -34,7 +37,7 @@ const CAUSE_COLUMNS: readonly Column<RefusalCauseRow>[] = [
     isHead: true,
     cell: ({ cause, group }) => (
       <span class="tags">
-        {cause} <Tag {...GROUPS[group]} />
+        <span class="whole">{cause}</span> <Tag {...GROUPS[group]} />
       </span>
     ),
   },
@@ -108,15 +111,18 @@ export function RefusalsPage(): JSX.Element {
 function Tables({ report: { causes, events, warnings } }: { readonly report: RefusalReport }): JSX.Element {
   const names = [...new Set([...causes, ...events].map(({ cause }) => cause))]
   const chosen = names.find((name) => name === address.value.query['cause'])
-  const shown = events.filter(({ cause }) => chosen === undefined || cause === chosen)
+  const { queue } = address.value.query
+  const shown = events.filter(
+    (event) => (chosen ?? event.cause) === event.cause && (queue ?? event.queue) === event.queue,
+  )
   const choices = [['', 'all causes'] as const, ...names.map((name) => [name, name] as const)]
   return (
     <>
-      {warnings.map((warning) => (
-        <Notice key={warning} tone="fair" title="The lists are incomplete.">
-          <Name text={warning} />
+      {warnings.length === 0 ? null : (
+        <Notice tone="fair" title="The totals and events are incomplete.">
+          <TextList lines={warnings} look="plain" />
         </Notice>
-      ))}
+      )}
       <Section title="Totals by cause">
         <Table
           label="Totals by cause"
@@ -124,15 +130,29 @@ function Tables({ report: { causes, events, warnings } }: { readonly report: Ref
           rows={causes}
           keyOf={({ cause }) => cause}
           empty="No publish was nacked, no message dropped and no client disconnected since the nodes started."
+          dependsOn={DEPENDENCIES}
         />
       </Section>
-      <Section title="Recent events" actions={<AddressChoice name="cause" label="Cause" preset="" values={choices} />}>
+      <Section
+        title="Recent events"
+        actions={
+          <>
+            {queue === undefined ? null : (
+              <button type="button" title="Show all" onClick={() => changeQuery({ queue: undefined }, true)}>
+                Queue: <Name text={queue} /> <Icon name="close" />
+              </button>
+            )}
+            <AddressChoice name="cause" label="Cause" preset="" values={choices} />
+          </>
+        }
+      >
         <Table
           label="Recent events"
           columns={relevantColumns(EVENT_COLUMNS)}
           rows={shown}
           keyOf={keyOf}
           empty="No events."
+          dependsOn={DEPENDENCIES}
         />
       </Section>
     </>

@@ -228,10 +228,29 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
         !member.running ? null : member.may_be_stopped ? (
           <Tag text="yes" tone="good" />
         ) : (
-          <Tag text={`no: ${unsafeToStopReason(member)}`} tone="fair" />
+          <>
+            <Tag text={`no: ${unsafeToStopReason(member)}`} tone="fair" />
+            <StoppingQueues member={member} />
+          </>
         ),
     },
   ]
+}
+
+function StoppingQueues({ member }: { readonly member: ClusterMember }): JSX.Element | null {
+  // A node of version 0.7.0 names no queues.
+  const { stopping_examples: examples = [], queues_stopping: count } = member
+  if (examples.length === 0) return null
+  return (
+    <ul class="plain">
+      {examples.map((queue) => (
+        <li key={JSON.stringify(queue)}>
+          <QueueLink {...queue} />
+        </li>
+      ))}
+      {count > examples.length ? <li class="quiet">and {countText(count - examples.length)} more</li> : null}
+    </ul>
+  )
 }
 
 type NodeSalvageReport = SalvageReport & { readonly node: string }

@@ -39,6 +39,7 @@ const COLUMNS: readonly Column<Flag>[] = [
 export function FeatureFlagsPage(): JSX.Element {
   return (
     <ListPage<Flag>
+      dependsOn={[]}
       noun="feature flag"
       title="Feature flags"
       path="api/feature-flags"

@@ -49,6 +49,7 @@ export function StoppedNode({ name }: { readonly name: string }): JSX.Element {
             rows={value.queues}
             keyOf={({ vhost, name: queue }) => JSON.stringify([vhost, queue])}
             empty="None."
+            dependsOn={['vhosts']}
           />
           {value.queues.length < value.total ? (
             <p class="quiet">The list has only the longest queues of your vhosts.</p>

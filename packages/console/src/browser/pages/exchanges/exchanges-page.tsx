@@ -73,6 +73,7 @@ export function ExchangesPage(): JSX.Element {
   return (
     <>
       <ListPage<Exchange>
+        dependsOn={['vhosts']}
         noun="exchange"
         title="Exchanges"
         path={vhostPath('exchanges')}
@@ -218,7 +219,15 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
       {exchange === undefined ? null : (
         <>
           {storage?.kind !== 'delayed' ? null : (
-            <Tabs tabs={[STATE, { ...DELAYED, title: `${DELAYED.title} (${countText(waiting)})` }]} />
+            <Tabs
+              tabs={[
+                STATE,
+                {
+                  ...DELAYED,
+                  title: `${DELAYED.title} (${countText(storageQueue === null ? 0 : storageQueue?.messages)})`,
+                },
+              ]}
+            />
           )}
           {storage?.kind === 'transactions' && permissions.read ? (
             <TransactionalExchange exchange={exchange} permissions={permissions} />
@@ -246,7 +255,7 @@ function TransactionalExchange({ exchange, permissions }: ExchangeProps): JSX.El
   const list = useLive<TransactionList>(
     withQuery(apiPath('exchanges', exchange.vhost, exchange.name, 'transactions'), { count: 100 }),
   )
-  const tabs = [STATE, { id: 'transactions', title: `Transactions (${countText(list.value?.pending ?? 0)})` }] as const
+  const tabs = [STATE, { id: 'transactions', title: `Transactions (${countText(list.value?.pending)})` }] as const
   return (
     <>
       <Tabs tabs={tabs} />

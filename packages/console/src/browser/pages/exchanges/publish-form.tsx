@@ -11,7 +11,7 @@ import {
 } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, Panel } from '../../parts/form/form.tsx'
-import { Code, Name, ObjectLink, Tag, type Tone } from '../../parts/name.tsx'
+import { Code, Name, ObjectLink, Tag, TextList, type Tone } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
 import { usePreview } from '../../state/preview.ts'
@@ -56,7 +56,8 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
   const [isPersistent, setPersistent] = useState(draft?.properties['delivery_mode'] !== 1)
   const [properties, setProperties] = useState(() => rowsOf(draft?.properties, MESSAGE_PROPERTIES, /^delivery_mode$/))
   const [headers, setHeaders] = useState(() => rowsOf(draft?.headers, []))
-  const [sent, setSent] = useState<{ readonly count: number; readonly isRouted: boolean }>({ count: 0, isRouted: true })
+  const [count, setCount] = useState(0)
+  const [result, setResult] = useState<Result | undefined>(undefined)
   const known = propertiesOf(properties)
   const table = argumentTable(headers)
   const body = {
@@ -69,15 +70,19 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
       ...(table.ok && headers.length > 0 ? { headers: table.table } : {}),
     },
   }
+  // Errors are ignored here, because the form reports them on submit.
+  const followed = usePreview<FollowedRoute>(apiPath('exchanges', vhost, exchangePart(exchange), 'route'), body).value
   return (
     <Panel title={exchange === '' ? `Publish to ${routingKey}` : `Publish to exchange ${exchange}`}>
       <Form
         action="Publish message"
         request={{ method: 'POST', path: apiPath('exchanges', vhost, exchangePart(exchange), 'publish'), body }}
         problem={known.ok ? (table.ok ? undefined : table.problem) : known.problem}
+        onSubmit={() => setResult(undefined)}
         onDone={(answer) => {
           const isRouted = (answer as { readonly routed?: boolean }).routed === true
-          setSent(({ count }) => ({ count: count + 1, isRouted }))
+          if (isRouted) setCount(count + 1)
+          setResult({ isRouted, queues: followed?.queues ?? [] })
         }}
       >
         {exchange === '' ? null : <TextField label="Routing key" apiKey="routing_key" value={key} onChange={setKey} />}
@@ -101,16 +106,8 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
         />
         <ArgumentEditor legend="Headers" known={HEADERS[type] ?? []} rows={headers} onChange={setHeaders} />
         <ArgumentEditor legend="Properties" known={MESSAGE_PROPERTIES} rows={properties} onChange={setProperties} />
-        <RoutePreview vhost={vhost} exchange={exchange} message={body} />
-        <div aria-live="polite">
-          {sent.count === 0 ? null : sent.isRouted ? (
-            <Notice tone="good" title={`Published${sent.count > 1 ? ` ${sent.count} messages` : ''}.`} />
-          ) : (
-            <Notice tone="fair" title="The message was unroutable and has been dropped.">
-              No binding matches this routing key and these headers.
-            </Notice>
-          )}
-        </div>
+        <RoutePreview vhost={vhost} followed={followed} />
+        <div aria-live="polite">{result === undefined ? null : <PublishResult {...result} count={count} />}</div>
       </Form>
     </Panel>
   )
@@ -142,6 +139,7 @@ function propertiesOf(rows: readonly ArgumentRow[]): ArgumentOutcome {
 const OUTCOMES: Readonly<Record<string, readonly [text: string, tone: Tone]>> = {
   taken: ['accepts the message', 'good'],
   drops_first: ['full: drops its oldest message', 'fair'],
+  dropped: ['drops the message, which exceeds its length limit', 'bad'],
   expires: ['the message expires immediately', 'fair'],
   refused: ['full: rejects the message', 'bad'],
   refused_dead_lettered: ['full: dead-letters the message', 'fair'],
@@ -150,20 +148,35 @@ const OUTCOMES: Readonly<Record<string, readonly [text: string, tone: Tone]>> = 
   unknown: ['not responding', 'fair'],
 }
 
+interface Result {
+  readonly isRouted: boolean
+  /** The routing preview when the message was sent. A confirm does not tell whether a queue has dropped the message. */
+  readonly queues: FollowedRoute['queues']
+}
+
+function PublishResult({ isRouted, queues, count }: Result & { readonly count: number }): JSX.Element {
+  if (!isRouted)
+    return (
+      <Notice tone="fair" title="The message was unroutable and has been dropped.">
+        No binding matches this routing key and these headers.
+      </Notice>
+    )
+  const dropping = queues.filter(({ outcome }) => outcome === 'dropped' || outcome === 'expires')
+  if (dropping.length === 0) return <Notice tone="good" title={`Published${count > 1 ? ` ${count} messages` : ''}.`} />
+  return (
+    <Notice tone="fair" title="The broker confirmed the message, but not every queue keeps it.">
+      <TextList look="plain" lines={dropping.map(({ name, outcome }) => `${name}: ${OUTCOMES[outcome]?.[0]}`)} />
+    </Notice>
+  )
+}
+
 interface PreviewProps {
   readonly vhost: string
-  readonly exchange: string
-  /** The body of the publish request. */
-  readonly message: unknown
+  readonly followed: FollowedRoute | undefined
 }
 
 /** Previews how a message would be routed, without publishing it. */
-function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element | null {
-  // Errors are ignored here, because the form reports them on submit.
-  const followed = usePreview<FollowedRoute>(
-    apiPath('exchanges', vhost, exchangePart(exchange), 'route'),
-    message,
-  ).value
+function RoutePreview({ vhost, followed }: PreviewProps): JSX.Element | null {
   if (followed === undefined) return null
   const { queues, steps } = followed
   const missed = steps
@@ -173,7 +186,7 @@ function RoutePreview({ vhost, exchange, message }: PreviewProps): JSX.Element |
     <section class="preview" aria-label="Routing preview" aria-live="polite">
       {queues.length === 0 ? (
         <Notice tone="fair" title="The message is unroutable.">
-          {steps.length === 0 ? 'The exchange has no bindings.' : undefined}
+          {steps.length === 0 ? 'No binding matches, or comes close.' : undefined}
         </Notice>
       ) : (
         <h3>Destination queues</h3>

@@ -70,6 +70,7 @@ export function TransactionsTab({ exchange, list: { value, error }, mayDecide }:
         rows={items}
         keyOf={({ id }) => id}
         empty="No pending transactions."
+        dependsOn={[]}
       />
     </>
   )

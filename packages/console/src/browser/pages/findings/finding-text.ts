@@ -24,6 +24,15 @@ function limitText(perSecond: number): string {
 
 const causeText = (obstacle: unknown): string => (typeof obstacle === 'string' ? `Cause: ${obstacle}. ` : '')
 
+/** The broker's own clients, such as shovels, have no user. */
+const clientText = (user: unknown, place: unknown): string =>
+  `${user === '' ? '' : `${String(user)}, `}on ${String(place)}`
+
+/** The states of a shovel or link that is connected, but cannot deliver. */
+const isObstructed = (state: unknown): boolean => state === 'blocked' || state === 'nacked'
+const obstructionText = (reason: unknown): string =>
+  `${causeText(reason ?? 'the destination has a memory or disk alarm')}The messages wait at the source.`
+
 const HEALTHY = 'healthy'
 const ROUND_TRIP = ' With a prefetch of 1, every message waits for a network round trip. Increase the prefetch.'
 
@@ -79,7 +88,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     return {
       title: `no consumers, ${ready(count)}`,
       advice: isTable(last)
-        ? `The last consumer was ${String(last['user'])}, on ${String(last['channel'])}.`
+        ? `The last consumer was ${clientText(last['user'], last['channel'])}.`
         : 'No consumer has connected recently. Check that the application is running and uses this queue name.',
     }
   },
@@ -88,12 +97,20 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     advice: 'The queue accepts messages, but delivers none. Resume it with “ctl resume_queue”.',
   }),
   shovel_down: ({ state, reason }) =>
-    state === 'blocked'
-      ? { title: 'the shovel is blocked', advice: 'Its destination has a memory or disk alarm.' }
+    isObstructed(state)
+      ? { title: 'the shovel cannot deliver', advice: obstructionText(reason) }
       : { title: 'the shovel has stopped', advice: `Last error: ${String(reason)}` },
-  link_down: ({ upstream, reason }) => ({
-    title: `the federation link to upstream ${String(upstream)} is down`,
-    advice: `Last error: ${String(reason)}`,
+  link_down: ({ upstream, state, reason }) => ({
+    title: `the federation link to upstream ${String(upstream)} ${isObstructed(state) ? 'cannot deliver' : 'is down'}`,
+    advice: isObstructed(state) ? obstructionText(reason) : `Last error: ${String(reason)}`,
+  }),
+  upstream_missing: ({ key, value }) => ({
+    title: `the policy’s ${String(key)} “${String(value)}” selects no existing upstream`,
+    advice: 'Nothing is federated. Correct the name, or add the upstream in the policy’s vhost.',
+  }),
+  publishes_nacked: ({ nacked, meaning, remedy }) => ({
+    title: `nacks publishes: ${countText(nacked)} or more`,
+    advice: `${String(meaning)} ${String(remedy)}`,
   }),
   stuck: ({ messages_unacknowledged: unacked, holders }) => ({
     title: `consumers are stuck with ${counted(number(unacked), 'message')} unacknowledged`,
@@ -101,11 +118,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
   consumer_timeout_near: ({ unacked_ms: unacked, timeout_ms: timeout, setting, last_consumer: consumer }) => ({
     title: `a delivery is unacknowledged after ${durationText(number(unacked))}, and times out at ${durationText(number(timeout))}`,
-    advice: `${isTable(consumer) ? `The consumer is ${String(consumer['user'])}, on ${String(consumer['channel'])}. ` : ''}At the timeout the message is requeued, and its job starts again. If jobs take this long, increase the ${String(setting)}.`,
+    advice: `${isTable(consumer) ? `The consumer is ${clientText(consumer['user'], consumer['channel'])}. ` : ''}At the timeout the message is requeued, and its job starts again. If jobs take this long, increase the ${String(setting)}.`,
   }),
   missed_heartbeats: ({ connections_lost: lost, last_consumer: consumer }) => ({
     title: `${counted(number(lost), 'connection')} closed for missed heartbeats while holding a delivery`,
-    advice: `${isTable(consumer) ? `The last one was ${String(consumer['user'])}, on ${String(consumer['connection'])}. ` : ''}A worker that sends no heartbeats during a long job never completes it. Run jobs outside of the connection’s thread, or increase the client’s heartbeat timeout.`,
+    advice: `${isTable(consumer) ? `The last one was ${clientText(consumer['user'], consumer['connection'])}. ` : ''}A worker that sends no heartbeats during a long job never completes it. Run jobs outside of the connection’s thread, or increase the client’s heartbeat timeout.`,
   }),
   old_transaction: ({ exchange, pending }) => ({
     title: `an old transaction is undecided (${counted(number(pending), 'transaction')} pending)`,
@@ -311,7 +328,8 @@ const LABELS = new Map<string, string>([
   ['slow_consumers', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
   ['shovel_down', 'not moving messages'],
-  ['link_down', 'down'],
+  ['link_down', 'not moving messages'],
+  ['publishes_nacked', 'nacking'],
   ['partition', 'network partition'],
   ['vhost_alarm', 'publishers blocked'],
   ['zone_critical', 'not safe to lose'],
@@ -353,7 +371,7 @@ function ready(count: unknown): string {
 function holderText(holders: unknown): string {
   const [first] = list(holders)
   if (!isTable(first)) return ''
-  return `Consumer ${String(first['consumer_tag'])} of user ${String(first['user'])} has had ${countText(first['messages'])} unacknowledged for ${durationText(first['held_ms'])}. `
+  return `Consumer ${String(first['consumer_tag'])}${first['user'] === '' ? '' : ` of user ${String(first['user'])}`} has had ${countText(first['messages'])} unacknowledged for ${durationText(first['held_ms'])}. `
 }
 
 function isTable(value: unknown): value is Table {

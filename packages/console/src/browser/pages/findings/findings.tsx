@@ -12,13 +12,14 @@ import { ActionButton } from '../../parts/action-button.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { belowVhostPath } from '../../parts/form/vhost-choice.tsx'
+import { IfComplete } from '../../parts/gaps.tsx'
 import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, VhostSuffix } from '../../parts/name.tsx'
-import { Notice } from '../../parts/notice.tsx'
+import { LoadState, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { hasVhosts } from '../../state/cluster.ts'
+import { availability, hasVhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { isMonitor, isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
@@ -80,7 +81,7 @@ function Subject({ finding }: { readonly finding: Finding }): JSX.Element {
   const { object } = finding
   return (
     <>
-      {object.kind === 'queue' || isMonitor.value ? (
+      {isForTenants(object) || isMonitor.value ? (
         <ObjectLink to={hashOf(pathOf(finding))} name={object.name} />
       ) : (
         <Name text={object.name} />
@@ -88,6 +89,10 @@ function Subject({ finding }: { readonly finding: Finding }): JSX.Element {
       {'vhost' in object && object.kind !== 'vhost' ? <VhostSuffix vhost={object.vhost} /> : null}
     </>
   )
+}
+
+function isForTenants({ kind }: Finding['object']): boolean {
+  return kind === 'queue' || kind === 'policy'
 }
 
 function Advice({ finding, consequences = [], isPartial = false, canMute = true }: FindingProps): JSX.Element {
@@ -117,6 +122,13 @@ function Offer({
   readonly finding: Finding
   readonly place: readonly string[]
 }): JSX.Element | null {
+  const { type, object } = finding
+  if (type === 'publishes_nacked' && 'vhost' in object)
+    return (
+      <a class="offer" href={hashOf(['refusals'], { vhost: object.vhost, queue: object.name })}>
+        View nacks
+      </a>
+    )
   const [text, tab] = OFFERS.get(finding.type) ?? []
   return text === undefined ? null : (
     <a class="offer" href={hashOf(place, { tab })}>
@@ -127,7 +139,7 @@ function Offer({
 
 function MuteButton({ finding: { type, severity, object, muted } }: { readonly finding: Finding }): JSX.Element | null {
   if (type === 'alarm' || type === 'vhost_alarm' || type === 'no_quorum' || severity === 'info') return null
-  if (!isPolicymaker.value || (object.kind !== 'queue' && !isMonitor.value)) return null
+  if (!isPolicymaker.value || (!isForTenants(object) && !isMonitor.value)) return null
   const { kind: _, ...subject } = object
   const body: Omit<ActionInput<typeof muteFinding>, 'code'> = { ...subject, muted: muted !== true }
   return (
@@ -171,7 +183,8 @@ function Consequences({
 function pathOf({ object }: Finding): readonly string[] {
   if (object.kind === 'queue') return ['queues', object.vhost, object.name]
   if (object.kind === 'vhost') return ['queues']
-  if (object.kind === 'shovel') return ['shovels']
+  if (object.kind === 'policy') return ['policies', object.vhost, object.name]
+  if (object.kind === 'shovel') return object.vhost === '' ? ['shovels'] : ['shovels', object.vhost, object.name]
   if (object.kind === 'link') return ['federation']
   return object.kind === 'node' ? ['nodes', object.name] : ['cluster']
 }
@@ -182,8 +195,10 @@ function capital(text: string): string {
 
 /** The findings for the nodes and for the queues of the selected vhost, most severe first. */
 export function Attention(): JSX.Element | null {
-  const findings = useLive<readonly Finding[]>(withQuery(belowVhostPath('findings'), { include_muted: true })).value
-  if (findings === undefined) return null
+  const { value: findings, error } = useLive<readonly Finding[]>(
+    withQuery(belowVhostPath('findings'), { include_muted: true }),
+  )
+  if (findings === undefined || error !== undefined) return <LoadState value={findings} error={error} what="findings" />
   const active = findings.filter(({ muted }) => muted !== true)
   const muted = findings.filter((finding) => finding.muted === true).map((cause) => ({ cause, consequences: [] }))
   const omitted = Number(active.at(-1)?.facts['omitted'] ?? 0)
@@ -191,7 +206,11 @@ export function Attention(): JSX.Element | null {
   const incidents = incidentsOf(active.filter(({ type }) => type !== 'alarm'))
   return (
     <section class="findings" aria-label="Findings">
-      {active.length === 0 ? <Notice tone="good" title="No problems found." /> : null}
+      {active.length === 0 ? (
+        <IfComplete what="problems">
+          <Notice tone="good" title="No problems found." />
+        </IfComplete>
+      ) : null}
       <Groups incidents={incidents} isPartial={omitted > 0} />
       {omitted === 0 ? null : <p class="lead quiet">The list omits {counted(omitted, 'further finding')}.</p>}
       {muted.length === 0 ? null : (
@@ -265,10 +284,13 @@ function objectText(object: Finding['object']): string {
 /** A queue's findings. The first one is the main cause. */
 export function QueueDiagnosis({ queue }: { readonly queue: Queue }): JSX.Element | null {
   const { vhost, name } = queue
-  const findings = useLive<readonly Finding[]>(apiPath('queues', vhost, name, 'diagnosis')).value
+  const { value: findings, error } = useLive<readonly Finding[]>(apiPath('queues', vhost, name, 'diagnosis'))
+  if (error !== undefined) return <LoadState value={findings} error={error} what="the diagnosis" />
   if (findings === undefined) return null
   // “Healthy” would contradict a warning above it.
-  const hasProblem = findings.some(({ severity, muted }) => severity !== 'info' && muted !== true)
+  const hasProblem =
+    availability.value?.has_quorum === false ||
+    findings.some(({ severity, muted }) => severity !== 'info' && muted !== true)
   return (
     <section aria-label="Diagnosis">
       {findings

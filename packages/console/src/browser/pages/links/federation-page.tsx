@@ -1,16 +1,30 @@
 import type { FederationLink } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
+import { Count, PerSecond } from '../../parts/amount.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { type Column, plainColumn, textColumn } from '../../parts/list/column.tsx'
+import { type Column, numberColumn, plainColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, ObjectLink, State } from '../../parts/name.tsx'
-import { apiPath } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
+import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { LinkTabs } from './link-tabs.tsx'
 
 const nameOf = ({ exchange, queue }: FederationLink): string => exchange ?? queue ?? ''
+
+const problemOf = ({ error, blocked_reason: blockage }: FederationLink): string => error ?? blockage ?? ''
+
+function stateOf({ status, blocked_reason: blockage }: FederationLink): string {
+  if (status === 'error') return 'failed'
+  return blockage === undefined ? status : 'blocked'
+}
+
+/** A counter of a running link, since it last connected. */
+function trafficColumn(counter: 'confirm' | 'nack', title: string): Column<FederationLink> {
+  return numberColumn(counter, title, ({ local_channel: channel }) => <Count of={channel?.message_stats[counter]} />)
+}
 
 const ALL: readonly Column<FederationLink>[] = [
   {
@@ -36,13 +50,20 @@ const ALL: readonly Column<FederationLink>[] = [
   textColumn('status', 'State', {
     fields: [],
     isMain: true,
-    cell: ({ status }) => <State state={status === 'error' ? 'failed' : status} />,
+    cell: (link) => <State state={stateOf(link)} />,
   }),
+  trafficColumn('confirm', 'Moved'),
+  numberColumn(
+    'rate',
+    'Rate',
+    ({ local_channel: channel }) => channel && <PerSecond of={rateOrZero(channel.message_stats, 'confirm')} />,
+  ),
+  { ...trafficColumn('nack', 'Nacked'), isExtra: true },
   {
     id: 'error',
     title: 'Error',
-    cell: ({ error = '' }) => <Name text={error} />,
-    text: ({ error }) => error,
+    cell: (link) => <Name text={problemOf(link)} />,
+    text: problemOf,
   },
   plainColumn('node', 'Node'),
   { id: 'restart', title: '', cell: (link) => <Restart link={link} /> },
@@ -61,7 +82,7 @@ export function FederationPage(): JSX.Element {
       <ListPage<FederationLink>
         noun="link"
         title="Federation"
-        path={vhostPath('federation-links')}
+        path={withQuery(vhostPath('federation-links'), UNKNOWN_RATES)}
         columns={ALL}
         keyOf={({ id, node }) => `${id} ${node}`}
         nameOf={(link) => `${nameOf(link)} ${link.upstream}`}

@@ -4,25 +4,27 @@ import type { ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ActionButton } from '../../parts/action-button.tsx'
+import { PerSecond } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
-import { Arguments, Facts, Section } from '../../parts/facts.tsx'
+import { Arguments, Facts, Section, Stats } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { type Column, nameColumn, plainColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
+import { type Column, nameColumn, plainColumn, rateColumn, stateColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, State } from '../../parts/name.tsx'
 import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath } from '../../state/api.ts'
-import type { Table } from '../../state/api-types.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
+import { rateOrZero, type Table, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
+import { countText } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords, shownJson } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
@@ -34,9 +36,14 @@ const ALL: readonly Column<Shovel>[] = [
   stateColumn({ fields: [], cell: (shovel) => <ShovelState shovel={shovel} /> }),
   { id: 'from', title: 'Source', cell: (shovel) => <Name text={fromText(shovel)} />, text: fromText },
   { id: 'to', title: 'Destination', cell: (shovel) => <Name text={toText(shovel)} />, text: toText },
-  textColumn('reason', 'Error', { fields: [], isMain: true }),
+  rateColumn('confirm', 'Rate', { fields: [] }),
+  { id: 'reason', title: 'Error', isMain: true, cell: (shovel) => <Name text={problemOf(shovel)} />, text: problemOf },
   plainColumn('node', 'Node'),
 ]
+
+function problemOf({ reason, blocked_reason: blockage }: Shovel): string {
+  return reason ?? blockage ?? ''
+}
 
 function ShovelState({ shovel: { state, blocked_status: blocked } }: { readonly shovel: Shovel }): JSX.Element {
   return <State state={state === 'terminated' ? 'failed' : blocked === 'blocked' ? 'blocked' : state} />
@@ -49,7 +56,7 @@ export function ShovelsPage(): JSX.Element {
       <ListPage<Shovel>
         noun="shovel"
         title="Shovels"
-        path={vhostPath('shovels')}
+        path={withQuery(vhostPath('shovels'), UNKNOWN_RATES)}
         sort="name"
         columns={ALL}
         keyOf={({ vhost, name }) => JSON.stringify([vhost, name])}
@@ -69,7 +76,7 @@ export function ShovelsPage(): JSX.Element {
 }
 
 export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
-  const { value: shovel, error } = useLive<Shovel>(apiPath('shovels', 'vhost', vhost, name))
+  const { value: shovel, error } = useLive<Shovel>(withQuery(apiPath('shovels', 'vhost', vhost, name), UNKNOWN_RATES))
   const path = isPolicymaker.value ? apiPath('parameters', 'shovel', vhost, name) : undefined
   const parameter = useLive<Parameter>(path).value
   return (
@@ -83,11 +90,8 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
       <LoadState value={shovel} error={error} what={`shovel ${name}`} name={name} />
       {shovel === undefined ? null : (
         <>
-          {typeof shovel.reason !== 'string' ? null : (
-            <Notice tone="bad" title="The shovel is not running and will retry automatically.">
-              <Name text={shovel.reason} />
-            </Notice>
-          )}
+          <ShovelProblem shovel={shovel} />
+          <ShovelTraffic shovel={shovel} />
           <div class="columns">
             <Section title="Status">
               <Facts
@@ -119,6 +123,41 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
 /** Masks the passwords in URIs for display. */
 function withoutPasswords({ value }: Parameter): Parameter['value'] {
   return JSON.parse(shownJson(value)) as Parameter['value']
+}
+
+function ShovelProblem({ shovel }: { readonly shovel: Shovel }): JSX.Element | null {
+  if (problemOf(shovel) === '') return null
+  const next =
+    shovel.will_retry === false
+      ? 'Its reconnect-delay is 0, so it stays stopped until it is restarted.'
+      : 'It will retry automatically.'
+  return (
+    <Notice
+      tone="bad"
+      title={
+        shovel.state === 'running'
+          ? 'The shovel cannot deliver. Messages wait at the source.'
+          : `The shovel is not running. ${next}`
+      }
+    >
+      <Name text={problemOf(shovel)} />
+    </Notice>
+  )
+}
+
+function ShovelTraffic({ shovel }: { readonly shovel: Shovel }): JSX.Element | null {
+  const { message_stats: stats } = shovel
+  if (stats === undefined) return null
+  return (
+    <Stats
+      stats={[
+        { name: 'Moved', value: countText(stats['confirm']), note: 'since it started on its node' },
+        { name: 'Rate', value: <PerSecond of={rateOrZero(stats, 'confirm')} /> },
+        { name: 'Unconfirmed', value: countText(shovel.messages_unconfirmed) },
+        { name: 'Nacked', value: countText(stats['nack']), note: 'each retry counts' },
+      ]}
+    />
+  )
 }
 
 function Actions({ vhost, name }: ObjectName): JSX.Element {

@@ -51,6 +51,7 @@ export function UpstreamsPage(): JSX.Element {
     <>
       <LinkTabs />
       <ListPage<Parameter>
+        dependsOn={['vhosts']}
         noun="upstream"
         title="Upstreams"
         path={apiPath('parameters', UPSTREAM)}

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
+import { IfComplete } from '../../parts/gaps.tsx'
 import { type Column, countColumn, textColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, Tag } from '../../parts/name.tsx'
@@ -119,7 +120,9 @@ function SessionDetails({ session }: { readonly session: MqttSessionDetails }): 
         </Section>
         <Section title="Last disconnect">
           {last === null ? (
-            <p class="quiet">None recorded.</p>
+            <IfComplete what="disconnects">
+              <p class="quiet">None recorded.</p>
+            </IfComplete>
           ) : (
             <Facts
               facts={[

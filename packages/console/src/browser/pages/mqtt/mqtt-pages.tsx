@@ -1,9 +1,17 @@
 /** MQTT sessions and retained messages. */
 import type { MqttRetainedRow, MqttSessionRow } from '@warren/operations/types'
 import type { JSX } from 'preact'
+import { Count } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
-import { type Column, countColumn, nameColumn, plainColumn, textColumn } from '../../parts/list/column.tsx'
+import {
+  type Column,
+  countColumn,
+  nameColumn,
+  numberColumn,
+  plainColumn,
+  textColumn,
+} from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { At } from '../../parts/time.tsx'
@@ -63,6 +71,11 @@ const SESSION_COLUMNS: readonly Column<MqttSessionRow>[] = [
     text: ({ queue }) => queue ?? '',
   },
   countColumn('subscriptions', 'Subscriptions'),
+  numberColumn('backlog', 'Backlog', ({ messages_ready: count }) => <Count of={count} />, {
+    fields: ['messages_ready'],
+    isMain: true,
+    text: ({ messages_ready: count }) => count,
+  }),
   countColumn('messages_unacknowledged', 'Unacked'),
   deleteColumn<MqttSessionRow>(confirmDeleteSession, (row) => sessionState(row) !== 'ended'),
 ]
@@ -119,6 +132,7 @@ export function MqttSessionsPage(): JSX.Element {
     <>
       <MqttTabs />
       <ListPage<MqttSessionRow>
+        dependsOn={['nodes', 'vhosts', 'users']}
         noun="session"
         title="MQTT sessions"
         path={withQuery(vhostPath('mqtt', 'sessions'), { ended: isSearch ? 'true' : undefined })}

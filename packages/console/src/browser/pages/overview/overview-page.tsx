@@ -16,6 +16,7 @@ import {
 } from '../../parts/chart/history.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { belowVhostPath, VhostChoice } from '../../parts/form/vhost-choice.tsx'
+import { GapNote } from '../../parts/gaps.tsx'
 import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { ObjectLink } from '../../parts/name.tsx'
@@ -69,6 +70,7 @@ export function OverviewPage(): JSX.Element {
       </header>
       <Attention />
       <Numbers overview={overview} />
+      <GapNote dependsOn={isMonitor.value ? ['nodes'] : ['nodes', 'vhosts', 'users']} />
       <div class="charts">
         <Chart title="Queued messages" series={lengthSeries(overview.queue_totals)} text={countText} />
         <Chart

@@ -8,7 +8,7 @@ import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Code, ObjectLink } from '../../parts/name.tsx'
-import { Loading, LoadState } from '../../parts/notice.tsx'
+import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
@@ -69,6 +69,7 @@ export function PoliciesPage(): JSX.Element {
         </a>
       </nav>
       <ListPage<Policy>
+        dependsOn={['vhosts']}
         noun="policy"
         plural="policies"
         title={isOperators ? 'Operator policies' : 'Policies'}
@@ -154,8 +155,8 @@ function PolicyQueues({
   readonly policy: Policy
 }): JSX.Element {
   const path = withQuery(apiPath('queues', vhost), policyUsageQuery(kind, 'name'))
-  const queues = useLive<readonly Queue[]>(path, false).value
-  if (queues === undefined) return <Loading />
+  const { value: queues, error } = useLive<readonly Queue[]>(path, false)
+  if (queues === undefined) return <LoadState value={queues} error={error} what="queues" />
   const field = kind === 'policies' ? 'policy' : 'operator_policy'
   const found = queues.filter((queue) => queue[field] === name)
   if (found.length === 0) return <p class="quiet">None.</p>

@@ -398,15 +398,35 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
         ['Last publish', <LastUse key="p" queue={queue} atMs={queue.last_publish_at} />],
         ['Last delivery', <LastUse key="d" queue={queue} atMs={queue.last_delivery_at} />],
         ['Idle for', idleText(queue)],
+        [
+          'Nacks and drops',
+          <a key="n" href={hashOf(['refusals'], { vhost, queue: queue.name })}>
+            Recent events
+          </a>,
+        ],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operator policy', link(operators, 'operator')] : undefined,
-        ['Effective policy', <Arguments key="e" table={queue.effective_policy_definition} />],
+        ...policyFacts(queue),
         limitFact('Max length', queue.messages_ready, numberSetting(queue, 'max-length'), countText),
         limitFact('Max length bytes', queue.message_bytes_ready, numberSetting(queue, 'max-length-bytes'), bytesText),
       ]}
     />
   )
+}
+
+function policyFacts({
+  effective_policy_definition: definition = {},
+  overridden_policy_keys: overridden = [],
+}: Queue): readonly Fact[] {
+  const part = (isOverridden: boolean): JSX.Element => {
+    const entries = Object.entries(definition).filter(([key]) => overridden.includes(key) === isOverridden)
+    return <Arguments table={Object.fromEntries(entries)} />
+  }
+  return [
+    ['Effective policy', part(false)],
+    ['Overridden by arguments', overridden.length === 0 ? undefined : part(true)],
+  ]
 }
 
 function limitFact(

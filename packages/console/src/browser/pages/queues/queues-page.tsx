@@ -19,7 +19,7 @@ import { At } from '../../parts/time.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { rateOrZero } from '../../state/api-types.ts'
-import { nodes } from '../../state/cluster.ts'
+import { availability, nodes } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'
 import { bytesText, countText, isKnown } from '../../text/amounts.ts'
@@ -179,7 +179,9 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
 }
 
 /** The API reports a paused queue as running, because it accepts messages. */
+/** Without a quorum, this node cannot tell whether a queue still serves its clients. */
 export function stateOf({ state, paused }: Queue): string | undefined {
+  if (state === 'running' && availability.value?.has_quorum === false) return 'unknown'
   return paused === true && state === 'running' ? 'paused' : state
 }
 
@@ -226,6 +228,7 @@ export function QueuesPage(): JSX.Element {
   return (
     <>
       <ListPage<Queue>
+        dependsOn={['vhosts']}
         noun="queue"
         title="Queues"
         path={withQuery(vhostPath('queues'), {

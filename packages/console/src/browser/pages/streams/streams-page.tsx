@@ -65,6 +65,7 @@ export function StreamsPage(): JSX.Element {
             rows={value}
             keyOf={({ vhost, name }) => JSON.stringify([vhost, name])}
             empty="No super streams yet."
+            dependsOn={['vhosts']}
           />
         )}
       </Section>

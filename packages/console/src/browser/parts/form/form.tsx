@@ -32,6 +32,8 @@ interface FormProps {
   readonly nextCtl?: readonly (readonly string[])[]
   /** Called on submit. Returns the confirmation to show if the change is destructive. */
   readonly confirmation?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
+  /** Called whenever the button is pressed, before any request. */
+  readonly onSubmit?: () => void
   /** Default: closes the form. */
   readonly onDone?: (answer: unknown) => void
   readonly children: ComponentChildren
@@ -46,6 +48,7 @@ export function Form({
   ctl,
   nextCtl = [],
   confirmation,
+  onSubmit,
   onDone = closeForm,
   children,
 }: FormProps): JSX.Element {
@@ -61,6 +64,7 @@ export function Form({
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     if (isBusy) return
+    onSubmit?.()
     if (problem !== undefined) {
       setProblems([typeof problem === 'string' ? { text: problem } : problem])
       return

@@ -48,6 +48,15 @@ export function columnsQuery<Row>(
   return { columns: names.join(','), ...(names.some((name) => name.endsWith('.rate')) ? UNKNOWN_RATES : {}) }
 }
 
+/**
+ * The columns whose fields the request at `path` has asked for. When a column is added, the previous response stays on
+ * the screen until the next one arrives, and lacks that column's fields.
+ */
+export function answeredColumns<Row>(columns: readonly Column<Row>[], path: string): readonly Column<Row>[] {
+  const asked = new URLSearchParams(path.split('?')[1]).get('columns')?.split(',')
+  return columns.filter(({ fields = [] }) => fields.every((field) => asked?.includes(field) ?? true))
+}
+
 /** Like the columns below, it shows one field and can be sorted and exported. `more` overrides the defaults. */
 export function textColumn<Row>(id: keyof Row & string, title: string, more: Partial<Column<Row>> = {}): Column<Row> {
   const text = (row: Row): string => String(row[id] ?? '')

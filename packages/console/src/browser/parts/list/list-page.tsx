@@ -10,14 +10,15 @@ import { counted, countText } from '../../text/amounts.ts'
 import { csvOf, fileName } from '../../text/csv.ts'
 import { visibleText } from '../../text/visible-text.ts'
 import { save } from '../download.ts'
+import { GapNote, type GapProps, IfComplete, useGap } from '../gaps.tsx'
 import { Icon } from '../icon.tsx'
 import { Failure, Loading, Notice } from '../notice.tsx'
-import { type Column, columnsQuery, relevantColumns, shownColumns } from './column.tsx'
+import { answeredColumns, type Column, columnsQuery, relevantColumns, shownColumns } from './column.tsx'
 import { useFrozenRows } from './frozen-rows.ts'
 import { filterLocally, pageLocally, type Selection, selectionInAddress, selectionQuery } from './selection.ts'
 import { Table } from './table.tsx'
 
-interface ListPageProps<Row> {
+interface ListPageProps<Row> extends GapProps {
   /** The singular noun, such as `queue`. */
   readonly noun: string
   /** Only needed for irregular plurals. */
@@ -39,7 +40,7 @@ interface ListPageProps<Row> {
   readonly actions?: ComponentChildren
   /** Renders the actions for the selected rows. `keep` leaves the failed rows selected. */
   readonly bulk?: (rows: readonly Row[], keep: (failed?: readonly Row[]) => void) => ComponentChildren
-  /** Shown when the unfiltered list is empty. */
+  /** Shown when the unfiltered list is empty, and nothing in `dependsOn` is missing. */
   readonly empty: ComponentChildren
 }
 
@@ -52,12 +53,16 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
   const wanted = selectionInAddress(address.value.query, props.sort)
   const { live, page, error } = usePage(props, shown, wanted)
   const { rows, isOld, release, watch } = useFrozenRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
+  const isPartial = useGap(props.dependsOn) !== undefined
   const picked = rows.filter((row) => selected.has(keyOf(row)))
   return (
     <>
       <header class="page-head">
         <h1>
-          {title} {page === undefined ? null : <span class="quiet">{sizeText(page, props)}</span>}
+          {title}{' '}
+          {page === undefined || (isPartial && page.total_count === 0) ? null : (
+            <span class="quiet">{sizeText(page, props)}</span>
+          )}
         </h1>
         <div class="actions">{actions}</div>
       </header>
@@ -107,12 +112,15 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
               keyOf={keyOf}
               watch={watch}
               selected={selected}
-              columns={shown}
+              columns={answeredColumns(shown, live.path)}
               isOneLine={props.isOneLine}
               sort={wanted.sort}
               onSort={(sort) => changeQuery({ sort, page: undefined }, true)}
               onSelect={bulk === undefined ? undefined : select}
             />
+          )}
+          {page.total_count === 0 || (rows.length === 0 && wanted.name === '') ? null : (
+            <GapNote dependsOn={props.dependsOn} />
           )}
           <Pages page={page} isOld={isOld} onRelease={release} />
         </div>
@@ -160,9 +168,17 @@ function Nothing<Row>({
   noun,
   plural,
   empty,
+  dependsOn,
   wanted,
 }: ListPageProps<Row> & { page: Page<Row>; wanted: Selection }): JSX.Element {
-  if (page.total_count === 0 || wanted.name === '') return <div class="empty">{empty}</div>
+  if (page.total_count === 0 || wanted.name === '')
+    return (
+      <div class="empty">
+        <IfComplete what={plural ?? `${noun}s`} dependsOn={dependsOn}>
+          {empty}
+        </IfComplete>
+      </div>
+    )
   return (
     <Notice tone="plain" title={`No matches for “${wanted.name}” in ${counted(page.total_count, noun, plural)}.`}>
       <button type="button" onClick={() => changeQuery({ name: undefined, page: undefined })}>

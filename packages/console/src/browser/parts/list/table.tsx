@@ -3,16 +3,17 @@
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { countText } from '../../text/amounts.ts'
+import { type GapProps, IfComplete } from '../gaps.tsx'
 import { shown } from '../name.tsx'
 import type { Column } from './column.tsx'
 import { ROWS_MAX } from './selection.ts'
 
-interface TableProps<Row> {
+interface TableProps<Row> extends GapProps {
   readonly label: string
   readonly columns: readonly Column<Row>[]
   readonly rows: readonly Row[]
   readonly keyOf: (row: Row) => string
-  /** Shown instead of a table without rows. */
+  /** Shown instead of a table without rows, if nothing in `dependsOn` is missing. */
   readonly empty?: string
   /** Shortens the cells instead of wrapping them, except on a small screen. */
   readonly isOneLine?: boolean | undefined
@@ -30,7 +31,12 @@ export function Table<Row>(props: TableProps<Row>): JSX.Element {
   useLayoutEffect(() => {
     if (table.current !== null) keepWidths(table.current)
   })
-  if (rows.length === 0 && empty !== undefined) return <p class="quiet">{empty}</p>
+  if (rows.length === 0 && empty !== undefined)
+    return (
+      <IfComplete dependsOn={props.dependsOn}>
+        <p class="quiet">{empty}</p>
+      </IfComplete>
+    )
   return (
     <div class="scroll">
       <table

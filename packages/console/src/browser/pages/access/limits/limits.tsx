@@ -6,6 +6,7 @@ import { useState } from 'preact/hooks'
 import { Meter } from '../../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
+import { IfComplete } from '../../../parts/gaps.tsx'
 import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
@@ -158,13 +159,15 @@ export function LimitsPage(): JSX.Element {
   return (
     <>
       <header class="page-head">
-        <h1>Limits {isKnown ? <span class="quiet">{counted(rows.length, 'limit')}</span> : null}</h1>
+        <h1>Limits {rows.length > 0 ? <span class="quiet">{counted(rows.length, 'limit')}</span> : null}</h1>
         <div class="actions">{isAdministrator.value ? <FormLink form="add">Set a limit</FormLink> : null}</div>
       </header>
-      <LoadState value={isKnown ? rows : undefined} error={vhosts.error} what="limits" />
+      <LoadState value={isKnown ? rows : undefined} error={vhosts.error ?? users.error} what="limits" />
       {!isKnown ? null : rows.length === 0 ? (
         <div class="empty">
-          <p>No limits are set for any vhost{isAdministrator.value ? ' or user' : ''}.</p>
+          <IfComplete what="limits" dependsOn={['vhosts']}>
+            <p>No limits are set for any vhost{isAdministrator.value ? ' or user' : ''}.</p>
+          </IfComplete>
         </div>
       ) : (
         <div class="listed">

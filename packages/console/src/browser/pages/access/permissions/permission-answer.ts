@@ -1,7 +1,15 @@
 /** Explains the result of a permission check. */
 import type { PermissionAnswer } from '@warren/operations/types'
 
-export function answerText({ allowed, by: { kind, pattern } }: PermissionAnswer): string {
+export function answerText(answer: PermissionAnswer): string {
+  if (answer.publish_allowed === undefined) return decisionText(answer)
+  const publishing = answer.publish_allowed
+    ? 'Publishing to the queue by its name is allowed, because the pattern matches amq.default.'
+    : 'Publishing to the queue by its name is denied, because the pattern does not match amq.default.'
+  return `${decisionText(answer)} For a queue, that only decides about binding it. ${publishing}`
+}
+
+function decisionText({ allowed, by: { kind, pattern } }: PermissionAnswer): string {
   const word = allowed ? 'Allowed' : 'Denied'
   const match = allowed ? 'matches' : 'does not match'
   switch (kind) {

@@ -5,6 +5,7 @@ import type { JSX } from 'preact'
 import { type Column, textColumn } from '../../../parts/list/column.tsx'
 import { ListPage } from '../../../parts/list/list-page.tsx'
 import { Code, ObjectLink, Tag } from '../../../parts/name.tsx'
+import { LoadState } from '../../../parts/notice.tsx'
 import type { Permission } from '../../../state/api-types.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { useLive } from '../../../state/live.ts'
@@ -79,9 +80,11 @@ function Cell({
 }
 
 export function PermissionsPage(): JSX.Element {
-  const permissions = useLive<readonly Permission[]>('api/permissions').value ?? []
+  const { value: permissions, error } = useLive<readonly Permission[]>('api/permissions')
+  if (permissions === undefined) return <LoadState value={permissions} error={error} what="permissions" />
   return (
     <ListPage<UserRecord>
+      dependsOn={[]}
       noun="user"
       title="Permissions"
       path="api/users"

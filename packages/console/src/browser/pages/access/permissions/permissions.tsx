@@ -45,7 +45,7 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
   const pattern = (id: 'configure' | 'write' | 'read', title: string): Column<Permission> => ({
     id,
     title,
-    isMain: id !== 'configure',
+    isMain: true,
     cell: (permission) => patternText(permission[id]),
   })
   const columns: readonly Column<Permission>[] = [

@@ -36,6 +36,7 @@ export function QueueClients({ queue }: { readonly queue: Queue }): JSX.Element 
           rows={consumers}
           keyOf={consumerKey}
           empty="No consumers."
+          dependsOn={queue.consumer_details === undefined ? ['nodes'] : []}
         />
       </Section>
       <Publishers queue={queue} connectionOf={connectionOf} />
@@ -172,6 +173,7 @@ function Publishers({
         rows={publishers}
         keyOf={({ channel }) => channel}
         empty="No open channel sent its latest message to this queue."
+        dependsOn={['nodes', 'users']}
       />
     </Section>
   )
