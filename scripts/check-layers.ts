@@ -1,9 +1,10 @@
 // Compares every import and every package.json dependency with the table of allowed imports, and fails on any other.
-// It also fails on import cycles between the folders of a package; `--cycles PACKAGE...` prints the imports that form them.
+// It also fails on import cycles between files, and between the folders of a package; `--cycles PACKAGE...` prints the
+// imports that form the latter.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative, resolve } from 'node:path'
-import { cyclicEdges, type FileImport } from './layers/folder-cycles.ts'
-import { PACKAGES, packagesThatAre } from './layers/packages.ts'
+import { cyclicEdges, type FileImport, fileCycles, importsAgainst } from './layers/folder-cycles.ts'
+import { PACKAGES, packagesThatAre, QUEUE_FOLDERS } from './layers/packages.ts'
 import { crossedBoundary } from './layers/test-boundaries.ts'
 
 const PURE_PACKAGES = packagesThatAre('pure')
@@ -34,12 +35,14 @@ type LinterConfiguration = { readonly overrides: readonly { readonly includes: r
 const root = resolve(import.meta.dirname, '..')
 const problems: string[] = []
 const cyclesToPrint = process.argv[2] === '--cycles' ? process.argv.slice(3) : []
+const relativeImports: FileImport[] = []
 let importCount = 0
 for (const name of readdirSync(join(root, 'packages'))) {
   if (!existsSync(join(root, 'packages', name, 'package.json'))) continue
   checkPackage(name)
 }
 for (const folder of ['packages', 'scripts', 'test']) filesBelow(join(root, folder)).forEach(checkBoundaries)
+for (const cycle of fileCycles(relativeImports)) problems.push(`files import each other: ${cycle.join(' -> ')}`)
 checkLinterSelection()
 for (const problem of problems) console.error(problem)
 if (problems.length > 0) {
@@ -94,6 +97,9 @@ function checkFolderCycles(name: string, files: readonly string[]): void {
       if (specifier.startsWith('.')) imports.push({ from, to: relative(source, resolve(dirname(file), specifier)) })
     }
   }
+  for (const { from, to } of name === 'broker' ? importsAgainst(QUEUE_FOLDERS, 'queues/', imports) : []) {
+    problems.push(`packages/broker/src/${from}: imports ${to}, against the order of QUEUE_FOLDERS`)
+  }
   for (const edge of cyclicEdges(imports)) {
     const details = cyclesToPrint.includes(name)
       ? edge.imports.map(({ from, to }) => `\n    ${from} -> ${to}`).join('')
@@ -106,7 +112,9 @@ function checkBoundaries(file: string): void {
   const from = relative(root, file)
   for (const specifier of specifiersIn(readFileSync(file, 'utf8'))) {
     if (!specifier.startsWith('.')) continue
-    const problem = crossedBoundary(from, join(dirname(from), specifier))
+    const to = join(dirname(from), specifier)
+    relativeImports.push({ from, to })
+    const problem = crossedBoundary(from, to)
     if (problem !== undefined) problems.push(`${from}: imports '${specifier}': ${problem}`)
   }
 }

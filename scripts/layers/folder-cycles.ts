@@ -1,5 +1,5 @@
 /**
- * Finds import cycles between the folders of a package. An import counts in the deepest folder that contains both
+ * Finds import cycles between files, and between the folders of a package. For folders, an import counts in the deepest folder that contains both
  * files. There, each subfolder counts as one unit with everything below it, and the folder's own files are another.
  */
 
@@ -29,6 +29,30 @@ export function cyclicEdges(imports: readonly FileImport[]): FolderEdge[] {
   return all
     .filter((edge) => reachableFrom(edge.to, all).has(edge.from))
     .sort((a, b) => a.imports.length - b.imports.length)
+}
+
+/** At least one cycle of each group of files that import each other, each in the order of its imports. */
+export function fileCycles(imports: readonly FileImport[]): string[][] {
+  const importsOf = Map.groupBy(imports, ({ from }) => from)
+  const cycles: string[][] = []
+  const visited = new Set<string>()
+  const visit = (file: string, path: readonly string[]): void => {
+    if (path.includes(file)) cycles.push(path.slice(path.indexOf(file)))
+    if (visited.has(file)) return
+    visited.add(file)
+    for (const to of new Set(importsOf.get(file)?.map(({ to }) => to))) visit(to, [...path, file])
+  }
+  for (const file of importsOf.keys()) visit(file, [])
+  return cycles
+}
+
+/** The imports that go from a subfolder of `parent` to one that is later in `order`, or that `order` does not list. */
+export function importsAgainst(order: readonly string[], parent: string, imports: readonly FileImport[]): FileImport[] {
+  const rankOf = (file: string): number => order.indexOf(file.slice(parent.length).split('/')[0] ?? '')
+  return imports.filter(({ from, to }) => {
+    if (!from.startsWith(parent) || !to.startsWith(parent)) return false
+    return rankOf(to) < 0 || rankOf(to) > rankOf(from)
+  })
 }
 
 /** `a/b/` names a subfolder with everything below it, and `a/*` the files directly in `a`. */

@@ -258,6 +258,9 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
   testkit: { traits: [], imports: ['kernel', 'codec', 'storage', 'rpc', 'server'] },
 }
 
+/** The folders of `broker/src/queues/`. Each may import only from those before it. */
+export const QUEUE_FOLDERS = ['records', 'deduplication', 'mirror', 'leader', 'remote', 'standby', 'directory']
+
 export function packagesThatAre(trait: Trait): string[] {
   return Object.keys(PACKAGES).filter((name) => PACKAGES[name]?.traits.includes(trait))
 }

@@ -1,7 +1,8 @@
 /** Runs the scenarios that all protocols share over AMQP 0-9-1. */
 import { ReplyCode } from '@warren/codec'
 import { toAmqpError } from '@warren/session'
-import { runScenarios, type ScenarioClient, type ScenarioLogin } from '../../session/test-support/scenarios.ts'
+import type { ScenarioClient, ScenarioLogin } from '../../session/test-support/scenario-driver.ts'
+import { runScenarios } from '../../session/test-support/scenarios.ts'
 import type { BrokerCluster } from '../test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare, type Received, startOk } from '../test-support/test-client.ts'
 

@@ -19,8 +19,11 @@ import {
   readU64,
 } from '@warren/codec'
 import type { Connection } from '../src/connection/connection.ts'
-import type { BrokerCluster } from './broker-cluster.ts'
 import type { TestTransport } from './test-transport.ts'
+
+interface SettlingCluster {
+  quiet(): Promise<void>
+}
 
 /** A method from the broker, with its content if it has one. */
 export interface Received {
@@ -48,7 +51,7 @@ export interface LoginOptions {
 export const CAPABILITIES = ['consumer_cancel_notify', 'connection.blocked', 'authentication_failure_close']
 
 export class TestClient {
-  readonly cluster: BrokerCluster
+  readonly cluster: SettlingCluster
   readonly connection: Connection
   readonly transport: TestTransport
   readonly received: Received[] = []
@@ -59,7 +62,7 @@ export class TestClient {
   #scanner = new FrameScanner(1_048_576)
   #open: { channel: number; method: Method; left: number; properties: BasicProperties; parts: Buffer[] } | undefined
 
-  constructor(cluster: BrokerCluster, connection: Connection, transport: TestTransport) {
+  constructor(cluster: SettlingCluster, connection: Connection, transport: TestTransport) {
     this.cluster = cluster
     this.connection = connection
     this.transport = transport

@@ -78,7 +78,7 @@ export type { MessageMover, MoveOutcome, MoveTarget } from './queues/leader/brow
 export type { MessagePeek, PeekedMessage } from './queues/leader/browsing/message-peek.ts'
 export { INDEX_MARGIN } from './queues/leader/indexes/index-reservations.ts'
 export { addToSums, type LeaderQueue, type ObservedQueue } from './queues/leader/leader-queue.ts'
-export { type LocalHandle, publishUnitsOf } from './queues/leader/local-handle.ts'
+export { handleOf, type LocalHandle, publishUnitsOf } from './queues/leader/local-handle.ts'
 export type { LocalQueue } from './queues/leader/local-queue.ts'
 export type { DepartureListener, DepartureQueue, WatchEndings } from './queues/leader/pump/machine-host.ts'
 export type { QueueWaits } from './queues/leader/pump/message-waits.ts'

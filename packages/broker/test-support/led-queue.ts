@@ -3,6 +3,7 @@
 import { type PlainTable, plainToTable } from '@warren/codec'
 import { type PolicyName, present } from '@warren/kernel'
 import { SELECTOR_ARGUMENT } from '@warren/model'
+import { handleOf } from '../src/queues/leader/local-handle.ts'
 import { consume, QueueCluster, TestSink, VHOST } from './queue-cluster.ts'
 import { A, type RecordChanges, recordWith } from './queue-fakes.ts'
 
@@ -38,7 +39,7 @@ export async function ledQueue({ mirrors = [], ...declaration }: Declaration = {
     },
     subscribe(credit: number, wishes?: Parameters<typeof consume>[2]): TestSink {
       const sink = new TestSink(credit)
-      consume(queue.handle, sink, wishes)
+      consume(handleOf(queue), sink, wishes)
       return sink
     },
     async pass(ms: number): Promise<void> {

@@ -3,7 +3,8 @@
  * subscribes to the topic of that name. Declaring and consuming it take a further connection with that client id.
  */
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import { runScenarios, type ScenarioClient, type ScenarioLogin } from '../../session/test-support/scenarios.ts'
+import type { ScenarioClient, ScenarioLogin } from '../../session/test-support/scenario-driver.ts'
+import { runScenarios } from '../../session/test-support/scenarios.ts'
 import { MqttWorld, PERSISTENT, type Received } from '../test-support/test-client.ts'
 import { toMqttError } from './connection/session-errors.ts'
 

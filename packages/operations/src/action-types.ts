@@ -3,4 +3,5 @@
 export type { Problem } from '@warren/model'
 export type * from './client-responses.ts'
 export type * from './index.ts'
+export type * from './response-fields.ts'
 export type * from './response-types.ts'

@@ -1,6 +1,6 @@
 /** The HTTP API's connections, channels, consumers and publishers. `response-types.ts` has the rules for these types. */
 import type { JsonObject } from './registry/fields.ts'
-import type { Counted, Fields, ObjectName, Rated } from './response-types.ts'
+import type { Counted, Fields, ObjectName, Rated } from './response-fields.ts'
 
 type Peer = { readonly name: string; readonly peer_host: string; readonly peer_port: number }
 

@@ -104,6 +104,7 @@ export interface BrokerOptions {
 }
 
 interface BrokerParts {
+  readonly memory: NodeMemory
   readonly sharedRoutes: LRUCache<string, RouteCache>
   readonly context: BrokerContext
   readonly transactions: NodeTransactions
@@ -117,7 +118,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
   const limits = new LimitTable(metadata)
   const refusals = new RefusalRecorder()
   const tracer = options.spans && new Tracer({ clock, random, sink: options.spans })
-  const { directory, streamGroups, streamConsumers, transactions, commits, schedule } = createQueues(
+  const { directory, memory, streamGroups, streamConsumers, transactions, commits, schedule } = createQueues(
     options,
     turn,
     limits,
@@ -173,7 +174,7 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
         : new RouteCache(context, vhost, user),
     releaseOwner,
   }
-  return { context, transactions, commits, sharedRoutes: routes }
+  return { context, memory, transactions, commits, sharedRoutes: routes }
 }
 
 /** The queue directory and the services that it calls, which in turn publish through it. */
@@ -184,7 +185,7 @@ function createQueues(
   tracer: Tracer | undefined,
   refusals: RefusalRecorder,
 ): Pick<BrokerContext, 'directory' | 'streamGroups' | 'streamConsumers' | 'schedule'> &
-  Pick<BrokerParts, 'transactions' | 'commits'> {
+  Pick<BrokerParts, 'memory' | 'transactions' | 'commits'> {
   const { nodeId, incarnation, metadata, lanes, messageLog, recovered, clock, timers, random, log } = options
   const streamGroups: StreamGroups = new StreamGroups({
     ...options,
@@ -195,6 +196,7 @@ function createQueues(
     coordinator: (host) => streamGroups.coordinate(host),
     settle: (stream, index, outcome) => streamConsumers.settle(stream, index, outcome),
   }
+  const memory = new NodeMemory(timers)
   const directory: QueueDirectory = new QueueDirectory({
     refusals,
     limits,
@@ -202,7 +204,7 @@ function createQueues(
     nodeId,
     incarnation,
     metadata,
-    account: new NodeMemory(timers).open(),
+    account: memory.open(),
     lanes,
     messageLog,
     recovered,
@@ -240,7 +242,7 @@ function createQueues(
     frameBytesMax: options.config.frameMax,
     streamOf: (record) => directory.streams.get(record),
   })
-  return { directory, streamGroups, streamConsumers, transactions, commits, schedule }
+  return { directory, memory, streamGroups, streamConsumers, transactions, commits, schedule }
 }
 
 function sharedRoutes(

@@ -114,7 +114,7 @@ export class Broker {
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, nodeId } = options
-    const { context, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done) =>
+    const { context, memory, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done) =>
       this.#releaseOwner(ownerId, done),
     )
     this.#context = context
@@ -143,7 +143,7 @@ export class Broker {
     this.refusals.watch((event) => this.#refusalLog.add(event))
     this.#forgetDeletedVhosts()
     this.turn = context.turn
-    this.memory = context.account.node
+    this.memory = memory
     this.directory = context.directory
     this.streamGroups = context.streamGroups
     this.decompress = context.decompress

@@ -2,7 +2,8 @@
 import { ByteWriter, contentBitsOffset, copyBody, encodeContent, PUBLISH_MANDATORY } from '@warren/codec'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import { runScenarios, type ScenarioClient, type ScenarioLogin } from '../test-support/scenarios.ts'
+import type { ScenarioClient, ScenarioLogin } from '../test-support/scenario-driver.ts'
+import { runScenarios } from '../test-support/scenarios.ts'
 import type { ClientConnection, SessionChannel, SessionError } from './index.ts'
 
 const TRAFFIC = { receivedBytes: 0, receivedCount: 0, sentBytes: 0, sentCount: 0, sendPending: 0 }

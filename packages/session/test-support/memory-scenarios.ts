@@ -5,7 +5,7 @@ import type { Command } from '@warren/model'
 import { fake } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import type { ScenarioClient, ScenarioDriver } from './scenarios.ts'
+import type { ScenarioClient, ScenarioDriver } from './scenario-driver.ts'
 
 const MIB = 1024 * 1024
 const GUEST = { user: 'guest', password: 'guest', vhost: '/' }

@@ -5,7 +5,7 @@ import { type Command, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
 import { fake } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { HOLDS_MS } from '../../amqp/test-support/async-backend.ts'
-import type { ScenarioDriver, ScenarioLogin } from './scenarios.ts'
+import type { ScenarioDriver, ScenarioLogin } from './scenario-driver.ts'
 
 const NODES = ['a', 'b', 'c']
 const GUEST = { user: 'guest', password: 'guest', vhost: '/' }

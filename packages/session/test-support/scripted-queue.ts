@@ -10,7 +10,6 @@ import {
 } from '@warren/codec'
 import { fail, type LogIndex, ok, present } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
-import type { ScriptedNode } from './scripted-node.ts'
 
 export interface TestContent {
   readonly exchange?: string
@@ -37,6 +36,11 @@ export function propertiesOf(source: Buffer, start: number) {
 type Done = (result: never) => void
 type TestDelivery = TestContent & { readonly tag?: string; readonly redelivered?: boolean }
 
+interface QueueHost {
+  readonly effects: unknown[]
+  readonly time: { soon(action: () => void): void }
+}
+
 export class ScriptedQueue {
   kind: 'local' | 'remote' | 'stream'
   isDown = false
@@ -59,10 +63,10 @@ export class ScriptedQueue {
   shutGate: object | undefined = undefined
   readonly batches: { commit(): void; fail(): void }[] = []
   readonly record: QueueRecord
-  readonly #node: ScriptedNode
+  readonly #node: QueueHost
   readonly #label: string
 
-  constructor(node: ScriptedNode, record: QueueRecord, label: string = record.name) {
+  constructor(node: QueueHost, record: QueueRecord, label: string = record.name) {
     this.#node = node
     this.#label = label
     this.record = record

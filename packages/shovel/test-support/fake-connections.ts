@@ -9,7 +9,7 @@ import {
 } from '@warren/codec'
 import type { Amqp10Owner } from '../src/client/amqp10-connection.ts'
 import { ClientLink, type LinkOptions } from '../src/client/amqp10-session.ts'
-import type { ConnectionOwner } from '../src/client/client-connection.ts'
+import type { ConnectionOwner } from '../src/client/frame-reader.ts'
 
 type Request = { readonly kind: string } & Readonly<Record<string, unknown>>
 

@@ -1,7 +1,8 @@
 /** Runs the scenarios that all protocols share over STOMP. */
 import { toAmqpError } from '@warren/session'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
-import { runScenarios, type ScenarioClient, type ScenarioLogin } from '../../session/test-support/scenarios.ts'
+import type { ScenarioClient, ScenarioLogin } from '../../session/test-support/scenario-driver.ts'
+import { runScenarios } from '../../session/test-support/scenarios.ts'
 import { type ReceivedFrame, StompClient } from '../test-support/stomp-client.ts'
 
 const EVENTS: Readonly<Record<string, string>> = {

@@ -283,7 +283,7 @@ export class CommitNode {
           writes.filter(([, bytes]) => bytes > this.freeBytes).map(([target]) => ({ target }))[0],
       },
       get: ({ uid }: QueueRecord) => present(this.queues.get(uid)).handle,
-      localQueue: (uid: number) =>
+      localHandle: (uid: number) =>
         this.queues.get(uid)?.kind === 'local' ? (this.queues.get(uid) as object) : undefined,
       awaitLog: (tracker: ConfirmParts, seqNo: number) => this.logWaiters.push(() => tracker.partDone(seqNo)),
       account: this.memory.open(),

@@ -101,7 +101,13 @@ export class TransactionNode extends PublishingNode {
     }
     const exchange = (this.queue.record.name === COMMIT_QUEUE ? '' : 'x') as ExchangeName
     const dependencies = { ...this.dependencies, directory }
-    const stored = new TransactionMessages(fake(this.queue), exchange, fake(this.#settings), fake(dependencies))
+    const stored = new TransactionMessages(
+      fake(this.queue),
+      fake({}),
+      exchange,
+      fake(this.#settings),
+      fake(dependencies),
+    )
     this.transactions = new ExchangeTransactions(stored, this.counts)
   }
 

@@ -1,6 +1,6 @@
 // A node that runs from the sources loads this module first. Its queues then use up a range of indexes every few
 // seconds, and its message log reuses the highest page numbers.
-import { QueueDirectory } from '@warren/broker'
+import { handleOf, QueueDirectory } from '@warren/broker'
 import { EPOCH_INDEXES, type LogIndex, type QueueUid } from '@warren/kernel'
 import { lastRangeOf, rangeOf } from '@warren/model'
 import { MessageLog } from '@warren/storage'
@@ -35,7 +35,7 @@ function step(directory: QueueDirectory, publishedAtLastStep: Map<QueueUid, numb
     const next = lastIndex + STEP_INDEXES
     if (rangeOf(next + STEP_INDEXES) > lastRangeOf(record)) continue // Real traffic would not outrun a reservation.
     queue.machine.skipTo(next as LogIndex)
-    queue.commits.whenStored(() => {}) // The mirrors acknowledge the skipped indexes with this barrier.
+    handleOf(queue).commits.whenStored(() => {}) // The mirrors acknowledge the skipped indexes with this barrier.
     if (rangeOf(next) > rangeOf(lastIndex)) console.log(`${RANGE_PASSED}${record.name}`)
   }
 }

@@ -14,17 +14,12 @@ import { isBelowMinimum, type QueueRecord, SCHEDULE_QUEUE, supportsCapability } 
 import type { PartFailure } from '../confirm-parts.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { LocalHandle } from '../queues/leader/local-handle.ts'
+import { handleOf } from '../queues/leader/local-handle.ts'
 import { ScheduleIndex } from './schedule-index.ts'
 
 const RETRY_MS = 200
 /** An announcement waits this long for a queue's leader, which is much longer than a failover takes. */
 const ANNOUNCEMENT_MS_MAX = 60_000
-
-interface AskedQueue {
-  readonly record: QueueRecord
-  readonly handle: LocalHandle
-  expectMessage(): boolean
-}
 
 type Announced = (failure: PartFailure | undefined) => void
 
@@ -48,13 +43,13 @@ export class ScheduleRequests {
     this.#awaited = new BatchedRequest(dependencies, { name: 'schedule.awaited', batchMax: 256 }, (question, done) =>
       this.#withLeader(question.uid, (schedule) => {
         if (schedule === undefined || isBelowMinimum(schedule.record)) done(undefined)
-        else this.#answerAwaited(schedule.handle, question.target, done)
+        else this.#answerAwaited(schedule, question.target, done)
       }),
     )
     this.#announcement = new BatchedRequest(
       dependencies,
       { name: 'schedule.announce', batchMax: 256 },
-      ({ uid }, done) => this.#withLeader(uid, (queue) => done(queue?.expectMessage())),
+      ({ uid }, done) => this.#withLeader(uid, (queue) => done(queue?.awake().expectMessage())),
     )
   }
 
@@ -125,10 +120,11 @@ export class ScheduleRequests {
   }
 
   /** `use` gets the queue if this node leads it. The read barrier keeps a leader that has been replaced from answering. */
-  #withLeader(uid: QueueUid, use: (queue: AskedQueue | undefined) => void): void {
-    this.#dependencies.metadata.barrier((error) =>
-      use(error === undefined ? this.#directory.localQueue(uid) : undefined),
-    )
+  #withLeader(uid: QueueUid, use: (queue: LocalHandle | undefined) => void): void {
+    this.#dependencies.metadata.barrier((error) => {
+      const queue = error === undefined ? this.#directory.localQueue(uid) : undefined
+      use(queue && handleOf(queue))
+    })
   }
 
   #answerAwaited(schedule: LocalHandle, uid: QueueUid, done: Answered<boolean>): void {

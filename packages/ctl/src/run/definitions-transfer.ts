@@ -13,18 +13,6 @@ import type { CtlRun } from './ctl-run.ts'
 import { commandFailed } from './node-request.ts'
 import { withMigrationPassword } from './password-prompt.ts'
 
-export interface DefinitionFiles {
-  /** `-` is standard input. Undefined if the file cannot be read. */
-  read(file: string): string | undefined
-  /** As `read`, before the text is decoded. */
-  readBytes(file: string): Uint8Array | undefined
-  /** The paths of the files in a folder, except hidden ones, sorted by name. Undefined if it is not a folder. */
-  filesIn(folder: string): readonly string[] | undefined
-  hasFolder(folder: string): boolean
-  /** `-` is standard output. Returns the reason if the file cannot be written. */
-  write(file: string, text: string): string | undefined
-}
-
 type Execute = CtlRun['executeControl']
 
 /** Objects in one request. */

@@ -4,6 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import type { ControlFailure, Json } from '@warren/rpc/client'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_CONFIG, EXIT_TIMEOUT, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
+import type { ProcessWatch } from './ctl-run.ts'
 import { commandFailed } from './node-request.ts'
 
 interface NodeWait {
@@ -84,13 +85,6 @@ async function findProcess(
     await processes.sleep(STEP_MS)
   }
   return fail({ kind: 'timeout', timeoutMs })
-}
-
-export interface ProcessWatch {
-  /** Undefined if the file cannot be read. */
-  readFile(file: string): string | undefined
-  isAlive(osProcessId: number): boolean
-  sleep(delayMs: number): Promise<void>
 }
 
 /** Accepts a bare number, or the content of `node.pid` in a data directory. */

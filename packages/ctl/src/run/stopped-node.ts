@@ -12,18 +12,6 @@ import type { Invocation, UsageError } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
 
-export interface StoppedNodes {
-  readonly workingDirectory: string
-  readonly readNode: (directory: string) => Promise<Result<StoppedNode, StoppedNodeError>>
-  readonly readIntent: (directory: string) => Promise<BootIntent>
-  readonly addIntent: (directory: string, more: Partial<BootIntent>) => Promise<BootIntent>
-  /** The losses that the member's removal causes. Undefined if the metadata is unreadable. */
-  readonly previewRemoval: (
-    directory: string,
-    member: string,
-  ) => Promise<{ readonly refusal: string | undefined; readonly warnings: readonly string[] } | undefined>
-}
-
 interface DownRun extends Pick<CtlRun, 'output' | 'environment' | 'stoppedNodes' | 'service'> {
   /** Whether the application of that member is running. */
   readonly isRunning: (node: string) => Promise<boolean>

@@ -5,10 +5,10 @@
 
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName, QueueUid } from '@warren/kernel'
-import { droppedQueueArguments } from '../arguments/dropped-queue.ts'
+import { droppedQueueArguments, withoutQuorumPriorities } from '../arguments/dropped-queue.ts'
 import { equalFieldValues } from '../arguments/field-equality.ts'
 import { formerOf } from '../arguments/former-queue.ts'
-import { checkQueueArguments, queueTypeError, withoutQuorumPriorities } from '../arguments/queue-arguments.ts'
+import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
 import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { quorumDefaultsOf } from '../arguments/quorum-defaults.ts'
 import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'

@@ -5,9 +5,9 @@
 
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { DeclareQueue } from '../schema/command.ts'
+import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/feature-flags.ts'
 import { droppedQueueName, roleOf } from '../schema/names.ts'
 import type { PolicyDefinition, QueueRecord } from '../schema/record.ts'
-import { withoutQuorumPriorities } from './queue-arguments.ts'
 
 /** The argument that marks such a queue and names its source queue. */
 const RETAINED_FROM = 'x-retained-from'
@@ -60,4 +60,8 @@ export function keepDroppedPolicy(declared: FieldTable, policy: PolicyDefinition
   const shared = Object.fromEntries(Object.entries(policy).filter(([key]) => REPLICATION_KEY.test(key)))
   const bytesMax = policy['retain-dropped-bytes']
   return bytesMax === undefined ? shared : { ...shared, 'max-length-bytes': bytesMax }
+}
+
+export function withoutQuorumPriorities(declared: FieldTable): FieldTable {
+  return declared.filter(({ name }) => name !== QUORUM_PRIORITIES_ARGUMENT)
 }

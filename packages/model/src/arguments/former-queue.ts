@@ -6,9 +6,10 @@
 import type { FieldTable } from '@warren/codec'
 import { MESSAGE_SELECTORS, WARREN_0_4 } from '../schema/feature-flags.ts'
 import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
+import { withoutQuorumPriorities } from './dropped-queue.ts'
 import type { Difference } from './field-equality.ts'
 import { differentInitialOffset } from './initial-offset.ts'
-import { differentQueueArgument, withoutQuorumPriorities } from './queue-arguments.ts'
+import { differentQueueArgument } from './queue-arguments.ts'
 import { disabledFlagOfArgument } from './setting-table.ts'
 
 /** The limit for names, and for declarations. The oldest are removed first. */

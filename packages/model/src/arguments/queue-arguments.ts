@@ -2,7 +2,6 @@
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { QueueName, VhostName } from '@warren/kernel'
 import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
-import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/feature-flags.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
 import { type Difference, differentArgument, differentValue } from './field-equality.ts'
@@ -75,10 +74,6 @@ export function withDefaultType(declared: FieldTable, type: QueueType | undefine
   const isFit = type !== undefined && type !== 'classic' && refusedProperty(type, queue) === undefined
   if (!isFit || tableLookup(declared, QUEUE_TYPE) !== undefined) return declared
   return [...declared, { name: QUEUE_TYPE, value: longstr(type) }]
-}
-
-export function withoutQuorumPriorities(declared: FieldTable): FieldTable {
-  return declared.filter(({ name }) => name !== QUORUM_PRIORITIES_ARGUMENT)
 }
 
 interface QueueProperties {

@@ -4,7 +4,21 @@ import { HEAD_HIDDEN_KEYS, headFlags, headHiddenKeys, NO_TTL, type Position } fr
 import type { FilterIndex } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { MqttSubscription, Qos } from '../rules/contract.ts'
-import type { Waiting } from './waiting-messages.ts'
+import type { Origin } from './flights.ts'
+
+export interface Waiting {
+  readonly position: Position
+  readonly bytes: number
+  readonly qos: Qos
+  readonly retain: boolean
+  readonly subscriptionIds: readonly number[]
+  /** By `Clock.nowMs`; Infinity for a message that does not expire. */
+  readonly expiresAtMs: number
+  readonly origin: Origin | undefined
+  readonly isDuplicate: boolean
+  /** The clients that it waits for. */
+  holders: number
+}
 
 const NO_CONTENT = Buffer.alloc(0)
 const NO_KEYS: readonly string[] = []

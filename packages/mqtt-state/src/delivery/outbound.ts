@@ -18,9 +18,9 @@ import type { SessionState } from '../leader/session-notes.ts'
 import type { MqttDelivery, MqttEnd, MqttSink, Qos } from '../rules/contract.ts'
 import type { HostSession } from '../rules/host-session.ts'
 import { Flights, IN_FLIGHT_MAX, type Origin } from './flights.ts'
-import type { OfferedMessage, Terms } from './offered-message.ts'
+import type { OfferedMessage, Terms, Waiting } from './offered-message.ts'
 import type { RetainedSnapshots } from './retained-snapshots.ts'
-import type { NodeWaitingMessages, Waiting, WaitingMessages } from './waiting-messages.ts'
+import type { NodeWaitingMessages, WaitingMessages } from './waiting-messages.ts'
 
 /** For messages that were published at QoS 0, whose publishers prefer new values to old ones. */
 const QOS0_BACKLOG_BYTES_MAX = 4 * 1024 ** 2

@@ -13,8 +13,8 @@ import type { RetainedBodies, RetainedBody } from '../leader/retained-bodies.ts'
 import type { IndexRange, RetainedLeader, RetainedMatches } from '../leader/retained-leader.ts'
 import type { MqttSubscription } from '../rules/contract.ts'
 import { retry } from '../rules/retry.ts'
+import type { Waiting } from './offered-message.ts'
 import type { SourceClient } from './queue-source.ts'
-import type { Waiting } from './waiting-messages.ts'
 
 /** The filters that are looked up together, and the messages that are requested together. */
 const PAGE = 256

@@ -16,8 +16,7 @@ import type { Clock } from '@warren/kernel'
 import { STAMP_MS } from '../leader/retained-index.ts'
 import type { MqttSubscription } from '../rules/contract.ts'
 import type { Origin } from './flights.ts'
-import type { OfferedMessage, Terms } from './offered-message.ts'
-import type { Waiting } from './waiting-messages.ts'
+import type { OfferedMessage, Terms, Waiting } from './offered-message.ts'
 
 /** `unasked`: the lookup has not begun, so it will include every message that has been stored. */
 type Snapshot = 'unasked' | 'asked' | { readonly stamps: readonly RetainedStamp[]; readonly untilMs: number }

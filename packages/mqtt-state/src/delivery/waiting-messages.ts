@@ -3,31 +3,17 @@
  * body is held once and can be paged out. Clients that receive it on the same terms also share the object.
  */
 
-import { type Clock, NO_TTL, type Position, type VhostName } from '@warren/kernel'
+import { type Clock, NO_TTL, type VhostName } from '@warren/kernel'
 import type { Account, Lease, MemoryRefusal } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import { storeContent } from '../leader/store-content.ts'
 import type { Qos } from '../rules/contract.ts'
 import type { Origin } from './flights.ts'
-import type { OfferedMessage } from './offered-message.ts'
+import type { OfferedMessage, Waiting } from './offered-message.ts'
 
 /** The heap memory of a `Waiting` with its count in the log, and of its slot in one client's backlog. */
 const MESSAGE_BYTES = 224
 const SLOT_BYTES = 24
-
-export interface Waiting {
-  readonly position: Position
-  readonly bytes: number
-  readonly qos: Qos
-  readonly retain: boolean
-  readonly subscriptionIds: readonly number[]
-  /** By `Clock.nowMs`; Infinity for a message that does not expire. */
-  readonly expiresAtMs: number
-  readonly origin: Origin | undefined
-  readonly isDuplicate: boolean
-  /** The clients that it waits for. */
-  holders: number
-}
 
 /** The waiting messages of all vhosts. */
 export class NodeWaitingMessages {

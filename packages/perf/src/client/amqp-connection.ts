@@ -13,7 +13,7 @@ import {
   PROTOCOL_HEADER,
 } from '@warren/codec'
 import { type AmqpUri, addressText } from '../options/amqp-uri.ts'
-import { FrameDispatcher } from './frame-dispatcher.ts'
+import { type ConnectionListener, FrameDispatcher } from './frame-dispatcher.ts'
 import { LoadError, socketErrorText } from './load-error.ts'
 
 const READ_BYTES = 262144 // Several times the size of a typical socket read.
@@ -21,20 +21,6 @@ const LOGIN_MS_MAX = 10_000
 const CALL_MS_MAX = 30_000 // A busy broker may be slow to declare.
 const CLOSE_MS_MAX = 10_000 // The close waits behind all publishes that the broker has not read yet.
 const FRAME_BYTES_MAX = 131072
-
-/** Receives the events of a connection. Message events are raised synchronously during a socket read. */
-export interface ConnectionListener {
-  /** During the call, `buffer` holds at least the first 16 bytes of the body, or all of it, at `bodyStart`. */
-  delivered(deliveryTag: number, redelivered: boolean, buffer: Buffer, bodyStart: number, bodyBytes: number): void
-  /** The broker's ack or nack of a publish. */
-  settled(deliveryTag: number, multiple: boolean, positive: boolean): void
-  returned(): void
-  blocked(isBlocked: boolean): void
-  /** All frames of the current socket read have been handled. */
-  turnEnded(): void
-  /** The connection or a channel closed unexpectedly. Called once. */
-  failed(error: LoadError): void
-}
 
 interface Call {
   readonly expected: MethodKind

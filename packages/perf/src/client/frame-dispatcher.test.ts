@@ -12,7 +12,7 @@ import {
   writeNack,
 } from '@warren/codec'
 import { expect, test } from 'vitest'
-import type { ConnectionListener } from './amqp-connection.ts'
+import type { ConnectionListener } from './frame-dispatcher.ts'
 import { FrameDispatcher } from './frame-dispatcher.ts'
 
 function delivery(tag: number, body: Buffer): Buffer {

@@ -22,7 +22,21 @@ import {
   settlementBits,
   settlementTag,
 } from '@warren/codec'
-import type { ConnectionListener } from './amqp-connection.ts'
+import type { LoadError } from './load-error.ts'
+
+/** Receives the events of a connection. Message events are raised synchronously during a socket read. */
+export interface ConnectionListener {
+  /** During the call, `buffer` holds at least the first 16 bytes of the body, or all of it, at `bodyStart`. */
+  delivered(deliveryTag: number, redelivered: boolean, buffer: Buffer, bodyStart: number, bodyBytes: number): void
+  /** The broker's ack or nack of a publish. */
+  settled(deliveryTag: number, multiple: boolean, positive: boolean): void
+  returned(): void
+  blocked(isBlocked: boolean): void
+  /** All frames of the current socket read have been handled. */
+  turnEnded(): void
+  /** The connection or a channel closed unexpectedly. Called once. */
+  failed(error: LoadError): void
+}
 
 const BODY_START_BYTES = 16 // The part of a body that listeners may read.
 const BODY_SIZE_OFFSET = 4 // In a header's payload, after the class and weight.

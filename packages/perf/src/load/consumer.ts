@@ -1,6 +1,7 @@
 /** A consumer with its own connection and channel. It counts, times and acknowledges deliveries from its queues. */
 import { SETTLEMENT_FRAME_BYTES, writeAck } from '@warren/codec'
-import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
+import type { AmqpConnection } from '../client/amqp-connection.ts'
+import type { ConnectionListener } from '../client/frame-dispatcher.ts'
 import type { LoadError } from '../client/load-error.ts'
 import type { Measurements } from '../report/measurements.ts'
 import { nowUs, STAMP_BYTES, stampRun, stampUs } from './stamp.ts'

@@ -2,7 +2,8 @@
  * A publisher with its own connection and channel. It writes whenever a message is due, the confirm window has capacity
  * and its ring has a free slot, so the socket provides the back-pressure.
  */
-import type { AmqpConnection, ConnectionListener } from '../client/amqp-connection.ts'
+import type { AmqpConnection } from '../client/amqp-connection.ts'
+import type { ConnectionListener } from '../client/frame-dispatcher.ts'
 import type { LoadError } from '../client/load-error.ts'
 import type { Measurements } from '../report/measurements.ts'
 import { ConfirmWindow } from './confirm-window.ts'

@@ -17,7 +17,6 @@ import {
 import { NO_DEADLINE } from '../order/message-ring.ts'
 import { OrderSource } from '../order/order-source.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
-import type { DelayedMessages } from './delayed-messages.ts'
 import type { Endings } from './endings.ts'
 import type { ReturnableMessages } from './returnable-messages.ts'
 import { UnloadedMessages } from './unloaded-messages.ts'
@@ -41,6 +40,12 @@ export interface StoredMessage {
   readonly delayedUntilMs: number
 }
 
+/** The part of `DelayedMessages` that the view uses. */
+interface RetryDelays {
+  untilMs(index: LogIndex): number | undefined
+  emptied(): void
+}
+
 export class StoredMessages {
   ready: ReadyOrder
   /** Undefined once all ready messages are in `ready`. */
@@ -48,7 +53,7 @@ export class StoredMessages {
   /** The tables of the states in `OTHER_STATES`, in that order. The last is added when the first message is delayed. */
   readonly #others: MessageTable[]
   readonly #leaving: MessageTable
-  #delayed: DelayedMessages | undefined = undefined
+  #delayed: RetryDelays | undefined = undefined
   /** The message that `find` or `takeOut` found. */
   foundPosition = 0 as Position
   foundMeta = 0
@@ -60,7 +65,7 @@ export class StoredMessages {
   }
 
   /** Adds the delayed messages to the view. */
-  include(delayed: DelayedMessages, table: MessageTable): void {
+  include(delayed: RetryDelays, table: MessageTable): void {
     this.#delayed = delayed
     this.#others.push(table)
   }

@@ -10,8 +10,7 @@ import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import type { FlowGate } from '../flow-gate.ts'
 import { byUse, MEMORY_USE_NAMES, type MemoryRefusal, type MemoryUse } from '../memory-uses.ts'
 import { Lease, type Lessor } from './lease.ts'
-import type { NodeMemory } from './node-memory.ts'
-import type { VhostMemory } from './vhost-memory.ts'
+import type { Share } from './share.ts'
 
 /** Holds memory that it can drop, and read again later. */
 export interface CacheHolder {
@@ -19,24 +18,56 @@ export interface CacheHolder {
   reclaim(): void
 }
 
+/** The root of the tree of accounts. `NodeMemory` documents each member. */
+export interface NodeTotals {
+  readonly shares: Readonly<Record<MemoryUse, Share<Account>>>
+  readonly vhostCount: number
+  readonly budgetScale: number
+  readonly messageBytesMax: number
+  readonly onlyBlocksPublishers: boolean
+  readonly hasVhostUnderPressure: boolean
+  totalBytes: number
+  leakedBytes: number
+  hasWaiters: boolean
+  open(vhost?: VhostName): Account
+  vhost(name: VhostName): VhostTotals
+  hold(account: Account, holder: CacheHolder, bytes: number): void
+  reviewSoon(): void
+  reviewQueueOverruns(): readonly VhostName[]
+  forgetDeletedVhosts(exists: (name: VhostName) => boolean): void
+}
+
+/** The sum over the accounts of one vhost. `VhostMemory` documents each member. */
+export interface VhostTotals {
+  readonly name: VhostName
+  readonly account: Account
+  readonly bytes: Record<MemoryUse, number>
+  readonly isUnderPressure: boolean
+  totalBytes: number
+  freeBytes(use: MemoryUse): number
+  withOverdraft(use: MemoryUse, limitBytes: number): number
+  unusedReserveBytes(use: MemoryUse): number
+  beginQueueOverrun(): void
+}
+
 export class Account {
-  readonly node: NodeMemory
+  readonly node: NodeTotals
   readonly #bytes = byUse(() => 0)
   /** Only leases change the account's bytes. */
   readonly #lessor: Lessor = {
     check: (use, bytes, allowanceBytes) => this.check(use, bytes, allowanceBytes),
     add: (use, bytes) => this.#add(use, bytes),
   }
-  #vhost: VhostMemory | undefined
+  #vhost: VhostTotals | undefined
   #isClosed = false
 
-  constructor(node: NodeMemory, vhost?: VhostMemory) {
+  constructor(node: NodeTotals, vhost?: VhostTotals) {
     this.node = node
     this.#vhost = vhost
   }
 
   /** Undefined for a service of the node, and for a connection that has not opened a vhost. */
-  get vhost(): VhostMemory | undefined {
+  get vhost(): VhostTotals | undefined {
     return this.#vhost
   }
 

@@ -5,19 +5,10 @@
  * MEMORY-3 Waiters and cache holders are called in a later turn, never while a lease changes its size.
  */
 import type { Timers, VhostName } from '@warren/kernel'
-import { FlowGate } from '../flow-gate.ts'
-import {
-  byUse,
-  COMMON_SHARE,
-  isLasting,
-  MEMORY_USE_NAMES,
-  MEMORY_USES,
-  type MemoryUse,
-  SCARCE_FACTOR,
-  TRAFFIC_USES,
-} from '../memory-uses.ts'
-import { Account, type CacheHolder } from './account.ts'
+import { byUse, COMMON_SHARE, MEMORY_USE_NAMES, MEMORY_USES, type MemoryUse, TRAFFIC_USES } from '../memory-uses.ts'
+import { Account, type CacheHolder, type NodeTotals } from './account.ts'
 import type { Lease } from './lease.ts'
+import { Share } from './share.ts'
 import { VhostMemory } from './vhost-memory.ts'
 
 const MIB = 1024 * 1024
@@ -38,34 +29,8 @@ export interface MemoryUseFacts {
   readonly limitBytes: number
 }
 
-/** The node's total of one use. */
-export class Share {
-  bytes = 0
-  /** The limit while the node's memory is not scarce. */
-  fullLimitBytes = 0
-  /** Shut by `Account.gateIfFull`, and opened once the share has room for one of `waiters`. */
-  readonly gate = new FlowGate()
-  /** One account for each vhost that waits at the gate. */
-  readonly waiters = new Set<Account>()
-  readonly #node: NodeMemory
-  readonly #scarceFactor: number
-
-  constructor(node: NodeMemory, use: MemoryUse) {
-    this.#node = node
-    this.#scarceFactor = isLasting(use) ? 1 : SCARCE_FACTOR
-  }
-
-  get limitBytes(): number {
-    return this.#node.isScarce ? this.scarceLimitBytes : this.fullLimitBytes
-  }
-
-  get scarceLimitBytes(): number {
-    return Math.floor(this.fullLimitBytes * this.#scarceFactor)
-  }
-}
-
-export class NodeMemory {
-  readonly shares = byUse((use) => new Share(this, use))
+export class NodeMemory implements NodeTotals {
+  readonly shares = byUse((use) => new Share<Account>(this, use))
   /** The sum of all uses. */
   totalBytes = 0
   leakedBytes = 0

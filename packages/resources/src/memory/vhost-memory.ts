@@ -11,8 +11,7 @@
  */
 import type { VhostName } from '@warren/kernel'
 import { byUse, type MemoryUse } from '../memory-uses.ts'
-import { Account } from './account.ts'
-import type { NodeMemory } from './node-memory.ts'
+import { Account, type NodeTotals, type VhostTotals } from './account.ts'
 
 /** A vhost that holds nothing of a share may exceed it by this fraction. */
 const OVERDRAFT_PART = 0.25
@@ -21,7 +20,7 @@ const RESERVED_PART_MAX = 1 / 16
 /** With many vhosts, their reserved minimums together are this fraction of the full share. */
 const ALL_RESERVED_PART = 0.5
 
-export class VhostMemory {
+export class VhostMemory implements VhostTotals {
   readonly name: VhostName
   /** For the memory of queues, sessions and definitions. */
   readonly account: Account
@@ -30,11 +29,11 @@ export class VhostMemory {
   totalBytes = 0
   /** The vhost causes a shortage of memory on this node. */
   isUnderPressure = false
-  readonly #node: NodeMemory
+  readonly #node: NodeTotals
   /** The memory of the vhost's open queues when their overrun began. Undefined without an overrun. */
   #queueBytesBeforeOverrun: number | undefined = undefined
 
-  constructor(node: NodeMemory, name: VhostName) {
+  constructor(node: NodeTotals, name: VhostName) {
     this.#node = node
     this.name = name
     this.account = new Account(node, this)

@@ -1,8 +1,22 @@
 /** Checks the local certificate for problems that would make a peer reject it. */
 import type { KeyObject, X509Certificate } from 'node:crypto'
 import { checkServerIdentity } from 'node:tls'
-import type { TlsFiles } from './tls-files.ts'
+import type { TlsMode } from './tls-identity.ts'
 import { hostMismatchText, nameLine } from './tls-texts.ts'
+
+export interface TlsFiles {
+  /** A PEM file with the trusted CAs. The system's CAs are not trusted. */
+  readonly caCertFile: string
+  /** A PEM file with this side's certificate, followed by any intermediate certificates. */
+  readonly certFile: string
+  readonly keyFile: string
+  /** The password of an encrypted key file. */
+  readonly password?: string | undefined
+  /** Whether the certificate of a dialled node must match the host in its name. */
+  readonly checksHost: boolean
+  /** Default: `require`. */
+  readonly mode?: TlsMode
+}
 
 interface CheckedParts {
   readonly files: TlsFiles

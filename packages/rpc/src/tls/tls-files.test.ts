@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { pemFile, tlsFiles, WHEN_ALL_ARE_VALID_MS } from '@warren/testkit/certificates'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { readTlsFiles, type TlsFiles } from './tls-files.ts'
+import type { TlsFiles } from './certificate-check.ts'
+import { readTlsFiles } from './tls-files.ts'
 
 let folder = ''
 beforeAll(() => {

@@ -1,23 +1,9 @@
 /** Reads and validates the inter-node TLS files, so that problems are reported before any connection uses them. */
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
-import { certificateProblems } from './certificate-check.ts'
+import { certificateProblems, type TlsFiles } from './certificate-check.ts'
 import { readCertificates, readPrivateKey } from './pem-files.ts'
-import { TlsIdentity, type TlsMode } from './tls-identity.ts'
+import { TlsIdentity } from './tls-identity.ts'
 import { nameLine } from './tls-texts.ts'
-
-export interface TlsFiles {
-  /** A PEM file with the trusted CAs. The system's CAs are not trusted. */
-  readonly caCertFile: string
-  /** A PEM file with this side's certificate, followed by any intermediate certificates. */
-  readonly certFile: string
-  readonly keyFile: string
-  /** The password of an encrypted key file. */
-  readonly password?: string | undefined
-  /** Whether the certificate of a dialled node must match the host in its name. */
-  readonly checksHost: boolean
-  /** Default: `require`. */
-  readonly mode?: TlsMode
-}
 
 interface TlsFilesUse {
   /** The host that the local certificate must match. Omitted by ctl, which is never dialled. */

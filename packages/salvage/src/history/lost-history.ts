@@ -18,7 +18,6 @@ import {
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './parse-object.ts'
-import { promotesAnyMirror } from './salvage-plan.ts'
 
 const FILE = 'lost-history.json'
 const FORMAT_VERSION = 1
@@ -284,4 +283,10 @@ export async function readLostHistory(disk: Disk): Promise<LostHistory | undefin
 export async function forgetHistory(disk: Disk): Promise<void> {
   await disk.remove(FILE)
   await disk.syncDirectory()
+}
+
+/** The policy also promotes a mirror that is not in sync. */
+export function promotesAnyMirror({ settings }: QueueRecord): boolean {
+  const { promoteOnFailure, promoteOnShutdown } = settings.mirroring ?? {}
+  return promoteOnFailure === 'always' || promoteOnShutdown === 'always'
 }

@@ -29,6 +29,7 @@ import {
 import type { LogPosition } from '@warren/recovery'
 import { firstLackedBy } from './lost-end.ts'
 import type { LostHistory, LostQueue } from './lost-history.ts'
+import { promotesAnyMirror } from './lost-history.ts'
 
 export interface SalvagePlan {
   /** Messages from this index on are saved to a file. */
@@ -111,12 +112,6 @@ export function planAfterDivergence(
   // The queue has not restarted without this node. If this node has worked alone, it was the one with the older disk.
   const isIndexReliable = position.lastIndex < sharedEnd || running.every((node) => node === self)
   return plan(isIndexReliable ? position.lastIndex : 0)
-}
-
-/** The policy also promotes a mirror that is not in sync. */
-export function promotesAnyMirror({ settings }: QueueRecord): boolean {
-  const { promoteOnFailure, promoteOnShutdown } = settings.mirroring ?? {}
-  return promoteOnFailure === 'always' || promoteOnShutdown === 'always'
 }
 
 /** This node is the queue's leader, and no other node can replace it. */

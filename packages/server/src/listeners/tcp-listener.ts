@@ -18,7 +18,7 @@ import { readInto } from './shared-read-buffer.ts'
 import { SocketTransport, type TransportDependencies } from './socket-transport.ts'
 import { encryptInSlices } from './tls/sliced-encryption.ts'
 import { TlsRecords } from './tls/tls-records.ts'
-import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+import { type AcceptedClient, type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
 import { readBeforeFailure } from './unread-input.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
 
@@ -66,13 +66,6 @@ export interface ListenerSpec extends SocketOptions {
 export interface ConnectionCount {
   readonly max: number
   open: number
-}
-
-/** An accepted client before the protocol takes it. */
-export interface AcceptedClient {
-  readonly endpoints: Endpoints
-  /** Called when the client has logged in or disconnected. */
-  readonly settled: () => void
 }
 
 /** The socket's callbacks exist before the connection does. */

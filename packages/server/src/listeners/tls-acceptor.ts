@@ -6,7 +6,14 @@ import type { CertificateName } from '@warren/config'
 import type { Cause, Log, Scheduler } from '@warren/kernel'
 import type { CertificateReloader } from '@warren/platform'
 import { acceptedSocket, awaitHello, guardedOptions, guardTls, HandshakeQueue, tlsFacts } from '@warren/platform'
-import type { AcceptedClient } from './tcp-listener.ts'
+import type { Endpoints } from './proxy-header.ts'
+
+/** An accepted client before the protocol takes it. */
+export interface AcceptedClient {
+  readonly endpoints: Endpoints
+  /** Called when the client has logged in or disconnected. */
+  readonly settled: () => void
+}
 
 export interface ListenerTls {
   readonly keeper: CertificateReloader

@@ -6,9 +6,24 @@ import { type LogIndex, NO_TTL } from '@warren/kernel'
 import type { MemberRecord, QueueRecord } from '@warren/model'
 import type { Lease } from '@warren/resources'
 import type { EntrySink, StreamMessage } from '@warren/streams'
+import type { ChannelTap } from '../events/channel-tap.ts'
+import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import type { TimeoutSetting } from '../node/session-error.ts'
-import type { Deliveries, DeliverySource } from './deliveries.ts'
 import { LinkCredit } from './link-credit.ts'
+
+/** The origin of deliveries: a consumer's queue, or a queue polled with basic.get. */
+export interface DeliverySource {
+  queue: QueueHandle
+  readonly consumer: Consumer | undefined
+  readonly slot: number
+  /** The node's counters for the queue's type; undefined for classic queues, which are the remainder. */
+  readonly typeCounts: DeliveryCounts | undefined
+  unacked: number
+  /** No further delivery follows. The slot is freed once nothing is unacknowledged. */
+  isRetired: boolean
+  /** The queue's new leader redelivers these messages, so only an ack or a discard is still passed on. */
+  isMoved: boolean
+}
 
 /** The protocol's side of a consumer. */
 export interface DeliverySink {
@@ -39,6 +54,21 @@ export interface DeliverySink {
   cancelled(timedOutBy?: TimeoutSetting): void
   /** The client is notified of `cancelled`, so a timeout need not close its channel. */
   readonly reportsCancel?: boolean
+}
+
+/** The delivery tags and limits that the consumers of a channel share. `Deliveries` documents each member. */
+export interface ChannelDeliveries {
+  readonly tap: ChannelTap
+  readonly bodies: ConsumerSink['bodies']
+  readonly globalPrefetch: number
+  redelivered: number
+  addSource(queue: QueueHandle, consumer: Consumer): DeliverySource
+  retireSource(source: DeliverySource): void
+  hasCapacityFor(consumer: Consumer): boolean
+  windowFor(consumer: Consumer, nextBytes: number): number
+  creditFor(consumer: Consumer): number
+  nextTag(source: DeliverySource | undefined, index: LogIndex): number
+  rememberId(tag: number, queue: QueueHandle, source: Buffer, start: number): void
 }
 
 interface ConsumerOptions {
@@ -72,7 +102,7 @@ export class Consumer implements ConsumerSink, EntrySink {
   acknowledged = 0
   /** The count for the prefetch limit, including deliveries from earlier leaders. */
   unacked = 0
-  readonly #deliveries: Deliveries
+  readonly #deliveries: ChannelDeliveries
   readonly #onCancelled: (consumer: Consumer, reason: CancelReason) => void
   #handle: ConsumerHandle | undefined = undefined
   #isStopped = false
@@ -86,7 +116,7 @@ export class Consumer implements ConsumerSink, EntrySink {
   constructor(
     options: ConsumerOptions,
     queue: QueueHandle,
-    deliveries: Deliveries,
+    deliveries: ChannelDeliveries,
     sink: DeliverySink,
     onCancelled: (consumer: Consumer, reason: CancelReason) => void,
   ) {

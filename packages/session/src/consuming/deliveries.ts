@@ -26,24 +26,10 @@ import type { ChannelTap } from '../events/channel-tap.ts'
 import type { DeliveryCounts } from '../node/delivery-counts.ts'
 import { Refusal } from '../node/session-error.ts'
 import { ALREADY_HELD, type Backpressure } from '../transport/outbox.ts'
-import type { Consumer } from './consumer.ts'
+import type { ChannelDeliveries, Consumer, DeliverySource } from './consumer.ts'
 import type { ReturnedDeliveries } from './consumer-departure.ts'
 import { Unacked } from './unacked.ts'
 import { unackedByQueue } from './unacked-by-queue.ts'
-
-/** The origin of deliveries: a consumer's queue, or a queue polled with basic.get. */
-export interface DeliverySource {
-  queue: QueueHandle
-  readonly consumer: Consumer | undefined
-  readonly slot: number
-  /** The node's counters for the queue's type; undefined for classic queues, which are the remainder. */
-  readonly typeCounts: DeliveryCounts | undefined
-  unacked: number
-  /** No further delivery follows. The slot is freed once nothing is unacknowledged. */
-  isRetired: boolean
-  /** The queue's new leader redelivers these messages, so only an ack or a discard is still passed on. */
-  isMoved: boolean
-}
 
 /** The deduplication id of a delivered message, and the queue that remembers it. */
 interface DeliveredId {
@@ -64,7 +50,7 @@ const UNACKED_ALLOWANCE = 256
 /** The indexes of the run that is being settled. All channels share it, because a queue calls none of them meanwhile. */
 const RUN_INDEXES = new Float64Array(128)
 
-export class Deliveries {
+export class Deliveries implements ChannelDeliveries {
   readonly tap: ChannelTap
   /** Includes basic.get. */
   delivered = 0

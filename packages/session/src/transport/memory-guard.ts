@@ -99,7 +99,7 @@ function isInVhostUnderPressure({ account }: GuardedConnection): boolean {
 
 export class MemoryGuard {
   readonly #dependencies: GuardDependencies
-  readonly #input: Share
+  readonly #input: Share<Account>
   readonly #connections = new Set<GuardedConnection>()
   /** The connections above the allowance, with the time of their last read. */
   readonly #holders = new Map<GuardedConnection, number>()

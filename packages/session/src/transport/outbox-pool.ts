@@ -58,7 +58,7 @@ export class OutboxPool {
   isMemoryNeeded = false
   /** `MemoryGuard` sets it. */
   connectionCount = 0
-  readonly #share: Share
+  readonly #share: Share<Account>
   readonly #small: Buffer[] = []
   readonly #large: Buffer[] = []
   readonly #bulk: Buffer[] = []

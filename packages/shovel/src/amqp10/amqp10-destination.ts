@@ -11,7 +11,8 @@ import { OpenTags } from '../carrying/open-tags.ts'
 import { addressOf, ONE_QUEUE } from '../carrying/repeats.ts'
 import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
 import type { ClientLink } from '../client/amqp10-session.ts'
-import type { ClientConnection, ConnectionOwner } from '../client/client-connection.ts'
+import type { ClientConnection } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/frame-reader.ts'
 
 interface Amqp10DestinationOptions {
   /** Called when the first AMQP 1.0 message is due, or by `attach`. */

@@ -5,7 +5,7 @@ import type { Source } from '../carrying/ends.ts'
 import type { Amqp10ClientConnection } from '../client/amqp10-connection.ts'
 import { type ClientLink, Ended, type LinkOptions } from '../client/amqp10-session.ts'
 import type { Consumers, StreamStart } from '../client/channel-calls.ts'
-import type { ConnectionOwner } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/frame-reader.ts'
 import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
 
 /** The credit that stands for an unlimited prefetch count. */

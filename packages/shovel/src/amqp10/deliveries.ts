@@ -8,7 +8,7 @@ import {
   EXTENSION_AMQP10,
   extensionKind,
 } from '@warren/codec'
-import type { ConnectionOwner } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/frame-reader.ts'
 
 /** A larger buffer is not kept for the next message. */
 const CACHED_BYTES_MAX = 65_536

@@ -29,7 +29,7 @@
 import { fieldInteger, readFrameHeader } from '@warren/codec'
 import type { Clock, Timer, Timers } from '@warren/kernel'
 import { STREAM_OFFSET } from '../client/channel-calls.ts'
-import type { ConnectionOwner } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/frame-reader.ts'
 import type { AckMode } from '../parameters/shovel-parameter.ts'
 import type { Destination, LinkLease, LinkMemory, Source } from './ends.ts'
 import { InFlight } from './in-flight.ts'

@@ -1,7 +1,7 @@
 /** The two ends between which a carrier moves messages, whatever their protocols. */
 import type { Sections } from '@warren/amqp10-codec'
 import type { ByteWriter } from '@warren/codec'
-import type { ConnectionOwner } from '../client/client-connection.ts'
+import type { ConnectionOwner } from '../client/frame-reader.ts'
 
 /** Numbers its deliveries from 1, and reports each as AMQP 0-9-1 frames. */
 export interface Source {

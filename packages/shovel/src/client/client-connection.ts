@@ -26,7 +26,7 @@ import type { Timer, Timers } from '@warren/kernel'
 import { FORWARDER_PROPERTY } from '@warren/model'
 import type { BrokerAddress, Mechanism } from '../addresses/broker-address.ts'
 import type { ByteStream, Dialer } from './byte-stream.ts'
-import { CACHED_BYTES_MAX, ClientFrameReader } from './frame-reader.ts'
+import { CACHED_BYTES_MAX, ClientFrameReader, type ConnectionOwner } from './frame-reader.ts'
 
 /** The channel for deliveries, publishes and their settlements. */
 export const CARRYING = 1
@@ -49,25 +49,6 @@ const NOT_FOUND = 404
 const RESOURCE_LOCKED = 405
 const CONNECTION_FORCED = 320
 const INTERNAL_ERROR = 541
-
-/** Receives the events of a connection. */
-export interface ConnectionOwner {
-  /** See `ClientFrameReader`. */
-  delivered(tag: number, source: Buffer, addressStart: number, addressEnd: number, header: number, end: number): void
-  /** A basic.get found no message. One that it finds is `delivered`. */
-  foundEmpty?(): void
-  /** A publisher confirm: basic.ack or basic.nack. */
-  settled(tag: number, multiple: boolean, positive: boolean): void
-  /** A mandatory message was returned as unroutable. */
-  returned(): void
-  /** The broker has blocked or unblocked the connection. */
-  blocked(isBlocked: boolean): void
-  /** Called after all events of one read. */
-  turnEnded(): void
-  drained(): void
-  /** Called once if the connection, the message channel or the consumer ends unexpectedly. */
-  lost(reason: string): void
-}
 
 export interface ConnectionParts {
   readonly dialer: Dialer

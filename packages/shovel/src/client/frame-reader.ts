@@ -25,7 +25,25 @@ import {
   settlementBits,
   settlementTag,
 } from '@warren/codec'
-import type { ConnectionOwner } from './client-connection.ts'
+
+/** Receives the events of a connection. */
+export interface ConnectionOwner {
+  /** See `ClientFrameReader`. */
+  delivered(tag: number, source: Buffer, addressStart: number, addressEnd: number, header: number, end: number): void
+  /** A basic.get found no message. One that it finds is `delivered`. */
+  foundEmpty?(): void
+  /** A publisher confirm: basic.ack or basic.nack. */
+  settled(tag: number, multiple: boolean, positive: boolean): void
+  /** A mandatory message was returned as unroutable. */
+  returned(): void
+  /** The broker has blocked or unblocked the connection. */
+  blocked(isBlocked: boolean): void
+  /** Called after all events of one read. */
+  turnEnded(): void
+  drained(): void
+  /** Called once if the connection, the message channel or the consumer ends unexpectedly. */
+  lost(reason: string): void
+}
 
 /** The delivery tag and the redelivered flag, which follow the consumer tag. */
 const TAG_BYTES = 9

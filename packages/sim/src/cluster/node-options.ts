@@ -18,7 +18,6 @@ import type { LaneFabric } from './lane-fabric.ts'
 import type { Seed } from './node-installation.ts'
 import type { MixableSettings, MixedSettings } from './settings/mixed-settings.ts'
 import type { SimBroker } from './sim-broker.ts'
-import type { SimNode } from './sim-node.ts'
 import type { ClusterUpgrade } from './upgrade/cluster-upgrade.ts'
 
 /** The configuration that all nodes of a cluster share. */
@@ -38,7 +37,7 @@ export function unreachableTimeoutMs({ heartbeatMs }: NodeSettings): number {
 }
 
 /** The hooks are listed in the order in which a start and a stop call them. */
-export interface NodeHooks {
+export interface HooksOf<Node> {
   /** The feature flags that the node's software supports at first. */
   readonly featureFlags: readonly string[]
   /** The node's peer discovery, which replaces its seed. */
@@ -57,20 +56,20 @@ export interface NodeHooks {
   /** Replaces the simulator's broker options, whose limits and slices are small. */
   readonly brokerOptions?: () => Parameters<StoredParts['openBroker']>[0]
   /** Called when the start has ended, and the node accepts clients. */
-  readonly onServing: (host: SimBroker, node: SimNode) => void
+  readonly onServing: (host: SimBroker, node: Node) => void
   /** Called instead of `onServing` when the node has started as a standby member. */
-  readonly onStandby?: (host: SimBroker, node: SimNode) => void
+  readonly onStandby?: (host: SimBroker, node: Node) => void
   /** Called when a message leaves a queue. */
-  readonly onGone?: (node: SimNode, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
+  readonly onGone?: (node: Node, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
   /** Called when the broker begins to stop, or its process ends. */
-  readonly onStopping?: (node: SimNode) => void
+  readonly onStopping?: (node: Node) => void
   /** Called when the broker has stopped, or its process has ended. */
   readonly onEnded?: (host: SimBroker) => void
   /** Called when the process has ended. */
   readonly onCrashed?: () => void
 }
 
-export interface SimNodeOptions {
+export interface OptionsOf<Node> {
   readonly world: World
   readonly control: ControlFabric
   readonly data: LaneFabric
@@ -80,12 +79,12 @@ export interface SimNodeOptions {
   readonly upgrade: ClusterUpgrade
   /** The metadata that the checks read, if the cluster has one history. */
   readonly committed: Metadata | undefined
-  readonly hooks: NodeHooks
+  readonly hooks: HooksOf<Node>
   readonly role: MemberRole
   /** The configured `cluster_site`. */
   readonly site?: string | undefined
   /** Set for an additional node of a node group. */
-  readonly firstNode?: SimNode
+  readonly firstNode?: Node
   /** Undefined for the node that founds the cluster. */
   readonly seed: Seed | undefined
   /** Called before the service applies its first entry. */

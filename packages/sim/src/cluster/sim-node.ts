@@ -44,7 +44,7 @@ import { foundOld } from './age/old-raft-log.ts'
 import { checksum } from './checksum.ts'
 import type { LanePort } from './lane-network.ts'
 import { blankIdentity, FOUNDING_STATE, found, identityFiles, openOwnData } from './node-installation.ts'
-import { type SimNodeOptions, unreachableTimeoutMs } from './node-options.ts'
+import { type HooksOf, type OptionsOf, unreachableTimeoutMs } from './node-options.ts'
 import { SimBroker } from './sim-broker.ts'
 import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BYTES_MAX } from './storage-sizes.ts'
 
@@ -67,6 +67,9 @@ interface Runtime {
 
 /** An operator's command that needs the application to be stopped, such as reset. */
 type NodeCommand = (membership: OwnMembership) => Promise<void>
+
+export type NodeHooks = HooksOf<SimNode>
+export type SimNodeOptions = OptionsOf<SimNode>
 
 export class SimNode {
   readonly process: SimProcess

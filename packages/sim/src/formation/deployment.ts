@@ -2,10 +2,9 @@
 import { type NodeName, ok, withoutPort } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { type DiscoveryDependencies, isBlank, type PeerState } from '@warren/server/lifecycle'
-import type { NodeHooks } from '../cluster/node-options.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import type { SimNode } from '../cluster/sim-node.ts'
+import type { NodeHooks, SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 
 export const SHAPES = ['full-list', 'peers-only', 'seed-only', 'dns', 'sized-pods', 'pods', 'join-script'] as const

@@ -1,4 +1,6 @@
 /** The random actions of clients and operators. A node's clients start when it serves and end with its application. */
+
+import { handleOf } from '@warren/broker'
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
@@ -211,7 +213,7 @@ export class MirrorWorkload {
     const queue = directory.localQueue(uid)
     if (queue === undefined || queue.isClosed) return
     this.#world.note('end pauses', name)
-    this.#dependencies.retryDelays.ended(queue.handle)
+    this.#dependencies.retryDelays.ended(handleOf(queue))
     queue.operator.endRetryDelays()
   }
 

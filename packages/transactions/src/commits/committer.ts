@@ -293,7 +293,7 @@ export class Committer {
   #localSources({ removals }: Commit): readonly LocalSource[] | undefined {
     const sources: LocalSource[] = []
     for (const [uid, removed] of removals) {
-      const queue = this.#directory.localQueue(uid)?.commits
+      const queue = this.#directory.localHandle(uid)?.commits
       if (queue === undefined || queue.record.mirrors.length > 0 || removed.discards.length > 0) return undefined
       if (removed.acks.some((index) => queue.isLocked(index))) return undefined
       sources.push([queue, removed])

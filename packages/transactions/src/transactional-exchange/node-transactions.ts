@@ -45,14 +45,16 @@ export class NodeTransactions {
     known?.close()
     this.#exchanges.delete(uid)
     const { directory, metadata } = this.#dependencies
-    const queue = directory.localHandle(uid)?.queue // The queue of an exchange is never dormant.
-    if (queue === undefined || queue.isClosed || !isTransactionQueue(queue.record.name)) return undefined
+    const handle = directory.localHandle(uid)
+    const queue = handle?.queue // The queue of an exchange is never dormant.
+    if (handle === undefined || queue === undefined || queue.isClosed || !isTransactionQueue(queue.record.name))
+      return undefined
     const holdsCommits = queue.record.name === COMMIT_QUEUE
     const name = (servedResource(queue.record.name)?.name ?? DEFAULT_EXCHANGE) as ExchangeName // Only looked up.
     const exchange = metadata.current.exchange(queue.record.vhost, name)
     const settings = holdsCommits ? COMMIT_SETTINGS : exchange && transactionSettings(exchange.arguments)
     if (settings === undefined) return undefined
-    const stored = new TransactionMessages(queue, name, settings, this.#dependencies)
+    const stored = new TransactionMessages(queue, handle, name, settings, this.#dependencies)
     // The counts are those of the exchanges, so the commit queue gets a copy.
     const transactions = new ExchangeTransactions(stored, holdsCommits ? { ...this.#counts } : this.#counts)
     this.#exchanges.set(uid, transactions)

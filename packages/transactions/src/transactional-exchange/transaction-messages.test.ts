@@ -24,7 +24,7 @@ function open({ settings = {}, name = 'amq.transactions.x', read = (_, take) => 
   const repairs = []
   const turn = new Turn(node.time)
   const messageLog = { damage: { await: (_, done) => repairs.push(done) } }
-  const stored = new TransactionMessages(queue, 'x', settings, {
+  const stored = new TransactionMessages(queue, undefined, 'x', settings, {
     ...node.dependencies,
     messageLog,
     directory: { turn },

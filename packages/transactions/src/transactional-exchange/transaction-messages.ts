@@ -39,13 +39,14 @@ export class TransactionMessages {
   #isStopped = false
 
   constructor(
-    queue: TransactionQueue & { readonly handle: QueueHandle },
+    queue: TransactionQueue,
+    handle: QueueHandle,
     exchange: ExchangeName,
     settings: TransactionSettings,
     dependencies: TransactionDependencies,
   ) {
     this.queue = queue
-    this.target = queue.handle
+    this.target = handle
     this.exchange = exchange
     this.settings = settings
     this.dependencies = dependencies

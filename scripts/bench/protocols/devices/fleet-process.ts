@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises'
 import { until } from '@warren/testkit/nodes'
 import { connectMqtt, PUBLISH, packet, text } from '../mqtt-socket.ts'
-import { localAddressOf } from './fleet.ts'
+import { localAddressOf } from './device-addresses.ts'
 
 export interface ConnectOrder {
   readonly action: 'connect'

@@ -7,7 +7,6 @@ import { connectMqtt, packet, text } from '../mqtt-socket.ts'
 import type { ConnectOrder, FleetOrder, FleetReport } from './fleet-process.ts'
 
 const DEVICES_PER_PROCESS = 17_000
-const CLIENTS_PER_ADDRESS = 250
 const PAYLOAD_BYTES = 100
 /** The publishes that wait for their PUBACK. */
 const WINDOW = 500
@@ -51,12 +50,6 @@ export class Fleet {
     }
     await Promise.all(this.#processes.map(execute))
   }
-}
-
-/** The devices use many loopback addresses, because one address has too few ports. */
-export function localAddressOf(device: number): string {
-  const address = Math.floor(device / CLIENTS_PER_ADDRESS)
-  return `127.1.${address >> 7}.${(address & 127) + 1}`
 }
 
 export function topicsOf(first: number, count: number): string[] {

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '@warren/testkit/nodes'
 import { connectMqtt, type MqttClientOptions, PUBLISH } from '../mqtt-socket.ts'
-import { localAddressOf } from './fleet.ts'
+import { localAddressOf } from './device-addresses.ts'
 
 export const BROADCAST_TOPIC = 'devices/all'
 /** Enough for the broker to store many sessions with one sync. */

@@ -411,7 +411,7 @@ test('a coordinator reports that it has no decision only once its mirror agrees 
   cluster.network.port('a').hold('b')
   const { directory } = cluster.node().broker
   const inquiry = JSON.stringify({ kind: 'inquire', id: 'id', attempt: 1 })
-  directory.commits.answer(directory.localQueue(uidOf('q')).commits, inquiry, (text) =>
+  directory.commits.answer(directory.localQueue(uidOf('q')).handle.commits, inquiry, (text) =>
     answers.push(JSON.parse(text).kind),
   )
   await cluster.quiet()
@@ -431,7 +431,9 @@ test('an attempt that was sent to an earlier epoch of the coordinator does not b
   for (const name of ['first', 'second']) await cluster.commit({ kind: 'transferLeader', uid: uidOf(name), to: 'c' })
   const { directory } = cluster.node('c').broker
   const answers: string[] = []
-  directory.commits.answer(directory.localQueue(uid).commits, request, (text) => answers.push(JSON.parse(text).kind))
+  directory.commits.answer(directory.localQueue(uid).handle.commits, request, (text) =>
+    answers.push(JSON.parse(text).kind),
+  )
   expect([JSON.parse(request).kind, answers]).toEqual(['commit', ['unsent']])
 })
 

@@ -26,6 +26,7 @@ import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/ker
 import type { QueueRecord, QueueSettings } from '@warren/model'
 import type { Claim } from '../../queue-operations.ts'
 import type { Turn } from '../../turn.ts'
+import { handleOf } from '../leader/local-handle.ts'
 import type { LocalQueue } from '../leader/local-queue.ts'
 import { CLAIM_COST } from '../leader/takeover/claimed-messages.ts'
 import { ClaimsView } from '../leader/views/cluster-views.ts'
@@ -108,7 +109,7 @@ export class DeliveryClaims {
   /** Returns the number of messages that the holder has claimed. */
   #claimFor(holder: DeliveryHolder, queue: LocalQueue, view: ClaimsView): number {
     const claims: Claim[] = []
-    holder.claim(queue.handle, claims)
+    holder.claim(handleOf(queue), claims)
 
     let count = 0
     for (const claim of claims) {

@@ -25,6 +25,7 @@ import { DormantView } from '../leader/dormant/dormant-view.ts'
 import type { DormantTotals } from '../leader/dormant-queue.ts'
 import type { ObservedQueue } from '../leader/leader-queue.ts'
 import type { LocalHandle } from '../leader/local-handle.ts'
+import { handleOf } from '../leader/local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from '../leader/local-queue.ts'
 import type { DepartureListener } from '../leader/pump/machine-host.ts'
 import { RestoreSink } from '../leader/views/backup-views.ts'
@@ -171,7 +172,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   localHandle(uid: QueueUid): LocalHandle | undefined {
     this.#parts.roles.catchUp(uid)
     const open = this.#parts.local.find(uid)
-    if (open !== undefined || !this.#parts.isOpen) return open?.handle
+    if (open !== undefined || !this.#parts.isOpen) return open && handleOf(open)
     this.#parts.roles.openIfWaiting(uid)
     const known = this.#parts.local.handle(uid)
     if (known !== undefined) return known
@@ -203,7 +204,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** The handles of the open and the dormant queues. Returns a copy. */
   localHandles(): readonly LocalHandle[] {
     const handles: LocalHandle[] = []
-    for (const { handle } of this.#parts.local.all()) handles.push(handle)
+    for (const queue of this.#parts.local.all()) handles.push(handleOf(queue))
     for (const handle of this.#parts.dormant.handles()) handles.push(handle)
     return handles
   }

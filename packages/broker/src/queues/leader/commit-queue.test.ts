@@ -11,15 +11,15 @@ test.each([
   const done = vi.fn()
 
   queue.close(reason)
-  queue.commits.whenStored(done)
+  queue.handle.commits.whenStored(done)
 
   expect(done.mock.calls).toEqual([[false]])
-  expect(queue.commits.isDeleted).toBe(isDeleted)
+  expect(queue.handle.commits.isDeleted).toBe(isDeleted)
 })
 
 test('a wait ends once, when the notes are stored', async () => {
   const { queue, cluster, uid, node } = await ledQueue()
-  const { commits } = queue
+  const { commits } = queue.handle
   const done = vi.fn()
   commits.note('key', 'text')
   commits.whenStored(done)
@@ -35,7 +35,7 @@ test('an ordinary queue has released no transaction', async () => {
   const { queue } = await ledQueue()
   const done = vi.fn()
 
-  queue.commits.whenReleased('id', done)
+  queue.handle.commits.whenReleased('id', done)
 
   expect(done.mock.calls).toEqual([[false]])
 })
@@ -46,11 +46,11 @@ test.each([
 ])('a locked message keeps the queue open and is not delivered, until the outcome %s', async (outcome, readyCount) => {
   const { queue, publish, cluster } = await ledQueue()
   await publish('m')
-  queue.commits.lock(queue.lastIndex)
+  queue.handle.commits.lock(queue.lastIndex)
   expect(await cluster.texts(queue, 1)).toEqual([''])
   expect(queue.isAtRest).toBe(false)
 
-  queue.commits.unlock(queue.lastIndex, outcome)
+  queue.handle.commits.unlock(queue.lastIndex, outcome)
   await cluster.quiet()
   expect(queue.readyCount).toBe(readyCount)
   expect(queue.isAtRest).toBe(true)
@@ -60,7 +60,7 @@ test('an acknowledged message does not return after a restart', async () => {
   const { cluster, queue, publish, restart } = await ledQueue()
   await publish('kept', 'acknowledged')
 
-  queue.commits.acknowledge([queue.lastIndex])
+  queue.handle.commits.acknowledge([queue.lastIndex])
 
   expect(await cluster.texts(await restart(), 2)).toEqual(['kept', ''])
 })
@@ -70,7 +70,7 @@ test('a concealed message is not browsed until its release', async () => {
   const [page, done] = answer()
   await publish('visible', 'concealed')
 
-  const hold = queue.commits.conceal([queue.lastIndex])
+  const hold = queue.handle.commits.conceal([queue.lastIndex])
   queue.browse(0, 10, done)
   expect(page.value.messages).toHaveLength(1)
 
@@ -84,8 +84,8 @@ describe('a message of a commit', () => {
     const { queue } = await ledQueue({ arguments: { 'x-message-deduplication': true } })
     const { nextIndex } = queue
 
-    queue.commits.write(withId('one'), false)
-    queue.commits.write(withId('one'), false)
+    queue.handle.commits.write(withId('one'), false)
+    queue.handle.commits.write(withId('one'), false)
 
     expect(queue.readyCount).toBe(1)
     expect(queue.nextIndex).toBe(nextIndex + 2)
@@ -96,7 +96,7 @@ describe('a message of a commit', () => {
     const { queue, cluster, restart } = await ledQueue()
     const [page, done] = answer()
 
-    queue.commits.write(messageOf(), isRedelivered)
+    queue.handle.commits.write(messageOf(), isRedelivered)
     await cluster.quiet()
     queue.browse(0, 1, done)
     expect(page.value.messages[0].redelivered).toBe(isRedelivered)

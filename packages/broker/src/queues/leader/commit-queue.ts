@@ -11,22 +11,22 @@ import { NOTES } from '../records/notes/note-kinds.ts'
 import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import { Admission, type AdmittedDemand, type Demand, type ReleaseDone, type Reservation } from './admission.ts'
 import type { StagedRange } from './expiry/deletion-check.ts'
+import type { HandleOf } from './handle-of.ts'
 import { markNextRedelivered } from './inheritance.ts'
-import type { LocalHandle } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import type { LocalQueue } from './local-queue.ts'
 import type { DeliveryHold } from './pump/delivery-notes.ts'
 
 export class CommitQueue {
   readonly uid: QueueUid
-  readonly #handle: LocalHandle
+  readonly #handle: HandleOf<LocalQueue>
   readonly #publisher: LocalPublisher
   /** The indexes of each call of `conceal` that has not been released. */
   readonly #concealed = new Set<ReadonlySet<LogIndex>>()
   /** The last `admitAll` could not wake the queue. */
   #lacksMemory = false
 
-  constructor(handle: LocalHandle, publisher: LocalPublisher) {
+  constructor(handle: HandleOf<LocalQueue>, publisher: LocalPublisher) {
     this.uid = handle.uid
     this.#handle = handle
     this.#publisher = publisher

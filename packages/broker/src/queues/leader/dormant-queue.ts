@@ -31,10 +31,10 @@ import type { FormerMembers } from '../mirror/former-members.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import type { AdmissionDependencies } from './admission.ts'
-import { erasOf, hasLedSince } from './inheritance.ts'
 import { watermarkNote } from './pump/delivery-notes.ts'
 import { type LocalStatistics, statisticsAtRest } from './pump/queue-statistics.ts'
 import type { QueueTimes } from './pump/queue-times.ts'
+import { erasOf, hasLedSince } from './queue-history.ts'
 
 /** A longer backlog takes several times the memory of the open queue, and waking it would take more than a slice. */
 export const DORMANT_MESSAGES_MAX = 1024

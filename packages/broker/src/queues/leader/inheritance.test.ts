@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest'
 import { ledQueue } from '../../../test-support/led-queue.ts'
 import { A, metadataWithQueue, NotedQueue, recordWith } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
-import { erasOf, mayHavePriorities, notePriority } from './inheritance.ts'
+import { mayHavePriorities, notePriority } from './inheritance.ts'
+import { erasOf } from './queue-history.ts'
 
 test.each([
   ['quorum', true, 5, true],

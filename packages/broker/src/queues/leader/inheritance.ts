@@ -5,7 +5,7 @@
 
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
-import { isTransactionQueue, QUEUE_TYPES, type QueueRecord, queueSettings } from '@warren/model'
+import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import { ExemptMessages, MESSAGE_REDELIVERED, MESSAGE_TIMED, NORMAL_PRIORITY_MAX, priorityLevel } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
@@ -17,10 +17,11 @@ import { NOTES } from '../records/notes/note-kinds.ts'
 import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import { recallRestores } from '../records/notes/restore-notes.ts'
 import { returnsNote } from '../records/notes/return-notes.ts'
-import { TtlEras } from '../records/notes/ttl-eras.ts'
+import type { TtlEras } from '../records/notes/ttl-eras.ts'
 import type { DormantQueue } from './dormant-queue.ts'
 import { ofThisOrder } from './pump/delivery-notes.ts'
 import { loadedPerSlice, priorityIn } from './pump/machine-settings.ts'
+import { erasOf, hasLedSince } from './queue-history.ts'
 import { hasReturns, type RecallingQueue, ReturnsRecall } from './takeover/returns-recall.ts'
 
 interface InheritingQueue {
@@ -107,14 +108,6 @@ export class Inheritance {
   }
 }
 
-/** `text` is the queue's note of its eras, if it has one. */
-export function erasOf({ arguments: declared, former, settings }: QueueRecord, text: string | undefined): TtlEras {
-  // No policy removes a declared TTL, so most queues need not parse their arguments again.
-  const hasNone = former === undefined && settings.messageTtlMs === undefined
-  const declaredMs = hasNone ? undefined : queueSettings(former?.original ?? declared, undefined, false).messageTtlMs
-  return new TtlEras(declaredMs ?? Number.POSITIVE_INFINITY, text)
-}
-
 /**
  * Must precede the message's enqueue. Otherwise the next leader of a quorum queue ignores the priority, and so does a
  * queue that gets a quorum queue's two priorities later. `priority` is as in the message's head.
@@ -158,12 +151,6 @@ function fromLog(recovered: RecoveredQueue): ReturnType<Replica['handOver']> {
 /** The watermark in this node's log. It is useless if another node has led the queue since, or may have. */
 export function recoveredWatermark(text: string | undefined, record: QueueRecord): string | undefined {
   return text !== undefined && hasLedSince(Number.parseInt(text, 10), record) ? ofThisOrder(text, record) : undefined
-}
-
-/** Whether the current leader is known to have led the queue in every epoch after `since`. */
-export function hasLedSince(since: number, { epoch, epochs, leader }: QueueRecord): boolean {
-  const later = epochs.filter((each) => each.epoch > since)
-  return later.length === epoch - since && later.every((each) => each.leader === leader)
 }
 
 interface AdoptionOptions {

@@ -3,28 +3,47 @@
  * queue has one such object while it is open (`LocalQueue.operator`).
  */
 
-import type { NodeId, QueueUid } from '@warren/kernel'
+import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
+import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
+import type { LocalRequest } from '../../queue-operations.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import { forgetLost, type LostMessages, lostMessages } from '../records/notes/damage-notes.ts'
+import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import type { DeduplicationFacts } from './admission.ts'
 import type { MessageMover } from './browsing/message-mover.ts'
 import type { MessagePeek } from './browsing/message-peek.ts'
-import type { LocalQueue } from './local-queue.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
+import type { QueuePump } from './pump/queue-pump.ts'
 import { contentsOf, type LocalStatistics, type QueueContents } from './pump/queue-statistics.ts'
 
 /** The figures of a queue that this node leads, which a dormant queue reports too. They are valid in the current turn. */
 export type ObservedQueue = Omit<LeaderQueue, 'prepareHandOver' | 'mover' | 'peek' | 'forgetLost' | 'endRetryDelays'>
 
+type OperatedQueue = Parameters<typeof forgetLost>[0] & {
+  readonly uid: QueueUid
+  readonly record: QueueRecord
+  readonly lastIndex: LogIndex
+  readonly waits: MessageWaits
+  readonly notes: QueueNotes
+  readonly machine: QueueMachine<LocalRequest>
+  readonly pump: QueuePump
+  readonly mirrors: MirrorLeader | undefined
+  readonly admission: { readonly deduplicationFacts: DeduplicationFacts }
+  readonly handle: { readonly mover: MessageMover }
+  numbers(): LocalStatistics
+  peek(): MessagePeek
+  prepareHandOver(ready: () => void): void
+}
+
 export class LeaderQueue {
   readonly uid: QueueUid
   readonly waits: MessageWaits
-  readonly #queue: LocalQueue
+  readonly #queue: OperatedQueue
   readonly #messageLog: MessageLog
 
-  constructor(queue: LocalQueue, messageLog: MessageLog) {
+  constructor(queue: OperatedQueue, messageLog: MessageLog) {
     this.uid = queue.uid
     this.waits = queue.waits
     this.#queue = queue
@@ -131,7 +150,7 @@ interface QueueSums {
 }
 
 /** Allocates nothing, because a node may have ten thousand queues. */
-export function addToSums(sums: QueueSums, { machine, pump }: LocalQueue): void {
+export function addToSums(sums: QueueSums, { machine, pump }: OperatedQueue): void {
   sums.messagesReady += machine.readyCount
   sums.messagesUnacknowledged += machine.unackedCount
   sums.messagesDelayed += machine.delayed.size

@@ -26,6 +26,7 @@ import { MessageMover } from './browsing/message-mover.ts'
 import { CommitQueue } from './commit-queue.ts'
 import type { GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
+import type { HandleOf } from './handle-of.ts'
 import { AdmittedTargets, type LocalPublisher } from './local-publisher.ts'
 import type { LocalQueue } from './local-queue.ts'
 import type { LocalStatistics } from './pump/queue-statistics.ts'
@@ -49,7 +50,7 @@ export interface HandleDependencies {
   renew(record: QueueRecord): void
 }
 
-export class LocalHandle implements QueueOperations {
+export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   readonly kind = 'local'
   record: QueueRecord
   /**
@@ -265,6 +266,11 @@ export class LocalHandle implements QueueOperations {
   abandonMoves(): void {
     this.#mover?.close()
   }
+}
+
+/** The whole handle of an open queue, which itself knows only `HandleOf`. */
+export function handleOf({ handle }: LocalQueue): LocalHandle {
+  return handle as LocalHandle // The only implementation.
 }
 
 /** Returns the work that a queue adds to a publish of this message by being dormant. */

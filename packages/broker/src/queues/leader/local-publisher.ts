@@ -30,8 +30,8 @@ import { hasMessageId } from '../deduplication/message-id.ts'
 import type { NotAdmitted } from './admission.ts'
 import { asRepeated, type LocalParts, ReusedParts } from './confirms/local-parts.ts'
 import type { DormantQueue } from './dormant-queue.ts'
+import type { HandleOf } from './handle-of.ts'
 import { markNextRedelivered } from './inheritance.ts'
-import type { LocalHandle } from './local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
 import { DuplicatePublish } from './takeover/duplicate-publish.ts'
 import { alsoLoggedFor, LogWaits, UNREPLICATED } from './takeover/log-waits.ts'
@@ -53,7 +53,7 @@ export class AdmittedTargets {
   /** Defined if a target is full or unavailable, so that the publish fails. The admitted queues still get the message. */
   failure: PartFailure | undefined = undefined
   /** The queues that have taken the message while they were dormant. */
-  readonly dormant: LocalHandle[] = []
+  readonly dormant: HandleOf<LocalQueue>[] = []
   /** OPENING-4. The caller can block its publisher at `memoryGate` without blocking other clients. */
   readonly canBlock: boolean
   /** Defined if a queue has woken beyond the share of the open queues. */
@@ -106,7 +106,7 @@ export class AdmittedTargets {
     return this.#hasId
   }
 
-  addDormant(handle: LocalHandle): void {
+  addDormant(handle: HandleOf<LocalQueue>): void {
     this.dormant.push(handle)
   }
 

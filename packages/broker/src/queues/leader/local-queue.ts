@@ -61,16 +61,14 @@ import { QueueNotes } from '../records/notes/queue-notes.ts'
 import type { TtlEras } from '../records/notes/ttl-eras.ts'
 import { Admission, type AdmissionDependencies, type Admitted, type NotAdmitted } from './admission.ts'
 import { MessagePeek } from './browsing/message-peek.ts'
-import type { CommitQueue } from './commit-queue.ts'
 import { type ConsumerDependencies, ConsumerRegistry, type GetDone } from './consumer-registry.ts'
 import type { DormantQueue } from './dormant-queue.ts'
 import type { CheckDependencies } from './expiry/deletion-check.ts'
 import { LosslessExpiry } from './expiry/lossless-expiry.ts'
+import type { HandleOf } from './handle-of.ts'
 import { type IndexReservations, indexAfterTakeover } from './indexes/index-reservations.ts'
 import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
-import type { LocalHandle } from './local-handle.ts'
-import type { LocalPublisher } from './local-publisher.ts'
 import { prepareHandOver } from './pump/hand-over.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
@@ -90,7 +88,7 @@ export interface LocalQueueDependencies
     DeletionDependencies,
     HostDependencies,
     PumpDependencies {
-  readonly publisher: LocalPublisher
+  readonly publisher: { whenSafe(queue: LocalQueue, done: (isSafe: boolean) => void): void }
   readonly standby: StandbyWriter
   readonly reservations: Pick<IndexReservations, 'review'>
   /** Starts replicating a queue that has mirrors. */
@@ -124,7 +122,7 @@ export type AdmittedMessage = Admitted<LocalQueue>
 
 export class LocalQueue {
   readonly uid: QueueUid
-  readonly handle: LocalHandle
+  readonly handle: HandleOf<LocalQueue>
   /** Persistent messages are logged. False for an exclusive queue, which ends with its connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
@@ -158,7 +156,7 @@ export class LocalQueue {
   readyWhenClosed = 0
   #hasDroppedAnnotations = false
 
-  constructor(handle: LocalHandle, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
+  constructor(handle: HandleOf<LocalQueue>, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
     const { record } = handle
     const { recovered, replica, dormant } = origin
     this.handle = handle
@@ -573,10 +571,6 @@ export class LocalQueue {
   get operator(): LeaderQueue {
     this.#operator ??= new LeaderQueue(this, this.#dependencies.messageLog)
     return this.#operator
-  }
-
-  get commits(): CommitQueue {
-    return this.handle.commits
   }
 
   /** An index is never reused, because each epoch has its own ranges (RANGE-1). */

@@ -18,7 +18,7 @@ describe('a message of a transactional exchange', () => {
     const sink = subscribe(5)
 
     for (const sequence of [1, 2]) {
-      queue.commits.write(committed(uid, sequence), false)
+      queue.handle.commits.write(committed(uid, sequence), false)
       queue.deliverNow()
       expect(sink.seen).toHaveLength(sequence - 1)
 
@@ -31,7 +31,7 @@ describe('a message of a transactional exchange', () => {
   test('is recognised after a restart if its exchange exists, or is not known here yet', async () => {
     const { queue, cluster, restart, uid } = await ledQueue()
     const senders = [uid, uid + 1_000, uid + 2_000]
-    for (const sender of senders) queue.commits.write(committed(sender, 1), false)
+    for (const sender of senders) queue.handle.commits.write(committed(sender, 1), false)
     await cluster.quiet()
 
     const recovered = await restart()
@@ -48,7 +48,7 @@ test.each([
   const add = vi.spyOn(node.directory.stored, 'addOutsideQueues')
   const counted = () => add.mock.calls.reduce((sum, [, , added]) => sum + added, 0)
 
-  const reservation = queue.commits.reserve({ count: 1, bodyBytes: 10, recordBytes: 50, isStaged })
+  const reservation = queue.handle.commits.reserve({ count: 1, bodyBytes: 10, recordBytes: 50, isStaged })
   expect(counted()).toBe(bytes)
 
   reservation.release()

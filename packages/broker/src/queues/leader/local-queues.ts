@@ -37,7 +37,7 @@ import { type CheckDependencies, type StagedRange, StandbyProgress } from './exp
 import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
 import { SealedUids } from './expiry/sealed-uids.ts'
 import { IndexReservations } from './indexes/index-reservations.ts'
-import { type HandleDependencies, LocalHandle, type WakePurpose } from './local-handle.ts'
+import { type HandleDependencies, handleOf, LocalHandle, type WakePurpose } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies, type QueueOrigin } from './local-queue.ts'
 import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
@@ -176,7 +176,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   /** The handle of an open or dormant queue. */
   handle(uid: QueueUid): LocalHandle | undefined {
-    return this.#queues.get(uid)?.handle ?? this.#options.dormancy().handle(uid)
+    const open = this.#queues.get(uid)
+    return open === undefined ? this.#options.dormancy().handle(uid) : handleOf(open)
   }
 
   transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined {
@@ -232,7 +233,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     const queue = this.#open(new LocalHandle(record, this), { recovered, replica })
     this.#options.dormancy().watch(queue, 'opened')
     if (recovered === undefined && replica === undefined) return queue
-    this.#options.commits?.opened(queue.commits)
+    this.#options.commits?.opened(handleOf(queue).commits)
     this.#options.collectClaims(queue)
     return queue
   }

@@ -171,9 +171,9 @@ describe.each(['b', 'c'])('a new leader whose client on node %s holds many messa
   if (node === 'b')
     test('leaves a message with its holder if a commit locks it before its slice and aborts (CLAIMED-2)', async () => {
       const { cluster, queue, last } = await claiming()
-      queue.commits.lock(last)
+      queue.handle.commits.lock(last)
       await cluster.quiet()
-      queue.commits.unlock(last)
+      queue.handle.commits.unlock(last)
       expect(queue.machine.unackedCount).toBe(12)
     })
 

@@ -2,7 +2,7 @@
  * Makes the queues of a node use up their indexes, as billions of consumed messages would. Only a queue that is in use
  * ages, so a cluster still comes to rest when its clients stop.
  */
-import { INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
+import { handleOf, INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
 import { EPOCH_INDEXES, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
 import { lastRangeOf, type Metadata, rangeOf } from '@warren/model'
 import type { World } from '../../world/world.ts'
@@ -80,5 +80,5 @@ function skipTo(queue: OpenQueue, index: LogIndex): void {
   queue.machine.skipTo(index)
   queue.reviewIndexes() // That many messages would have taken far longer than the interval between reviews.
   // The barrier takes the next index, so that the mirrors acknowledge the skipped ones.
-  queue.commits.whenStored(() => {})
+  handleOf(queue).commits.whenStored(() => {})
 }

@@ -6,8 +6,7 @@ import { changedQueues } from '../../checkers/changed-queues.ts'
 import type { ClusterSafety, WatchedNode } from '../../checkers/cluster-safety.ts'
 import { DurableRaftLog } from '../../checkers/durable-raft-log.ts'
 import { isBehindSlowDisk } from '../../cluster/degraded/write-behind.ts'
-import type { NodeHooks } from '../../cluster/node-options.ts'
-import type { SimNode } from '../../cluster/sim-node.ts'
+import type { NodeHooks, SimNode } from '../../cluster/sim-node.ts'
 
 export class RaftWatch implements WatchedNode {
   readonly name: string

@@ -10,8 +10,8 @@ import type { Crc32 } from '../../block.ts'
 import { findLaterBlock, ownersNamedIn } from '../../block.ts'
 import { claimedSalt, FILE_HEADER_BYTES, type FileHeader } from '../../file-header.ts'
 import { NO_PAUSE } from '../../pause.ts'
+import type { SegmentFile } from '../segments/segment.ts'
 import { segmentOf } from '../segments/segment.ts'
-import type { SegmentFile } from '../segments/segment-files.ts'
 import { readAround } from './unreadable-sectors.ts'
 
 /** Every start searches this much of each spare file too, which takes a millisecond or two. */

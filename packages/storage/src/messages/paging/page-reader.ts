@@ -14,7 +14,8 @@ import { ENTRY_KIND, ENTRY_PREFIX_BYTES, isEntryIntact, isHugeEntryIntact } from
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { MessageMemory } from '../segments/message-memory.ts'
 import type { Page } from '../segments/page.ts'
-import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
+import type { SegmentFile } from '../segments/segment.ts'
+import type { SegmentFiles } from '../segments/segment-files.ts'
 import { AWAITED_CALLS } from './memory-budget.ts'
 import { type Read, RunReader } from './run-reader.ts'
 

@@ -27,7 +27,7 @@ async function load(entries: readonly Buffer[], pageBytes = 2048) {
   const pause = vi.fn(NO_PAUSE)
 
   const liveBytes = await loadSummarized(bytes, segment, part, pages, pause)
-  return { ...part, segment, memory, liveBytes, pause }
+  return { ...part, segment, evictedPages: pages.pagesOf(segment).evicted, memory, liveBytes, pause }
 }
 
 test.each([
@@ -45,11 +45,9 @@ test.each([
     ['100', '2049 single', '100'],
   ],
 ])('messages of %j bytes form the paged-out pages %j', async (sizes, expected) => {
-  const { segment } = await load(sizes.map((bytes, i) => messageEntry([[7, i + 1]], bytes)))
+  const { evictedPages } = await load(sizes.map((bytes, i) => messageEntry([[7, i + 1]], bytes)))
 
-  expect(Array.from(segment.evictedPages, ({ used, isSingle }) => (isSingle ? `${used} single` : `${used}`))).toEqual(
-    expected,
-  )
+  expect(Array.from(evictedPages, ({ used, isSingle }) => (isSingle ? `${used} single` : `${used}`))).toEqual(expected)
 })
 
 test('each message keeps its location and sizes, and counts as live in its segment', async () => {
@@ -67,7 +65,7 @@ test('each message keeps its location and sizes, and counts as live in its segme
 })
 
 test('only a message with several targets is shared (COMPACT-3)', async () => {
-  const { segment } = await load([
+  const { evictedPages } = await load([
     messageEntry([[7, 1]]),
     messageEntry([
       [7, 2],
@@ -75,7 +73,7 @@ test('only a message with several targets is shared (COMPACT-3)', async () => {
     ]),
     messageEntry([[7, 3]]),
   ])
-  const [page] = segment.evictedPages
+  const [page] = evictedPages
 
   expect([0, 256, 512].map((offset) => page.referencesAt(offset))).toEqual([0, 1, 0])
 })
@@ -93,16 +91,16 @@ test.each([
   [65_536, 1],
   [65_537, 3],
 ])('in pages of 1 MiB, a message of %i bytes and two small ones take %i pages', async (bytes, pages) => {
-  const { segment } = await load(
+  const { evictedPages } = await load(
     [100, bytes, 100].map((size, i) => messageEntry([[7, i + 1]], size)),
     2 ** 20,
   )
 
-  expect(segment.evictedPages.size).toBe(pages)
+  expect(evictedPages.size).toBe(pages)
 })
 
 test('the largest record that shares a page may be the first in it', async () => {
-  const { segment } = await load([messageEntry([[7, 1]], 65_536), messageEntry([[7, 2]])], 2 ** 20)
+  const { evictedPages } = await load([messageEntry([[7, 1]], 65_536), messageEntry([[7, 2]])], 2 ** 20)
 
-  expect(Array.from(segment.evictedPages, ({ isSingle }) => isSingle)).toEqual([false])
+  expect(Array.from(evictedPages, ({ isSingle }) => isSingle)).toEqual([false])
 })

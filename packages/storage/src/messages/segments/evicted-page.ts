@@ -3,20 +3,13 @@
  * without a disk read.
  */
 import { assert } from '@warren/kernel'
-import {
-  ENTRY_COUNT,
-  ENTRY_FLAGS,
-  ENTRY_KIND,
-  KIND_MESSAGE,
-  MESSAGE_TARGETS,
-  recordBytesAt,
-  TARGET_BYTES,
-} from '../entries/entry.ts'
+import { ENTRY_FLAGS, recordBytesAt } from '../entries/entry.ts'
 import type { PageLocation } from './addresses/page-location.ts'
 import { EvictedMessages, type HeadFacts, liveState, referencesOf, STATE_LIVE } from './evicted-messages.ts'
+import { forEachLive } from './live-entries.ts'
 import type { Page } from './page.ts'
 import type { Segment } from './segment.ts'
-import type { SpillFile } from './spill-files.ts'
+import type { SpillFile } from './spill-file.ts'
 
 interface EvictedPageFacts {
   /** The same number as the page had in memory. */
@@ -147,16 +140,5 @@ export class EvictedPage {
     const i = this.#messages.find(offset)
     assert(i >= 0 && (this.#messages.stateAt(i) & STATE_LIVE) !== 0, 'a position outlived its message')
     return i
-  }
-}
-
-/** Visits the live messages in offset order. `head` is the offset of the message head. */
-export function forEachLive(page: Page, take: (at: number, head: number) => void): void {
-  const { view } = page
-  let left = page.liveMessages
-  for (let at = 0; left > 0; at += view.getUint32(at)) {
-    if (view.getUint8(at + ENTRY_KIND) !== KIND_MESSAGE || !page.isLive(at)) continue
-    take(at, at + MESSAGE_TARGETS + view.getUint16(at + ENTRY_COUNT) * TARGET_BYTES)
-    left -= 1
   }
 }

@@ -22,8 +22,7 @@ import type { EvictedPage } from './evicted-page.ts'
 import type { Page } from './page.ts'
 import type { PageStore } from './page-store.ts'
 import type { ReferenceCounts } from './reference-counts.ts'
-import type { Segment } from './segment.ts'
-import type { SegmentFile } from './segment-files.ts'
+import type { Segment, SegmentFile } from './segment.ts'
 
 const OUTLIVED = 'a position outlived its message'
 

@@ -175,8 +175,8 @@ test('a page that is paged out twice counts once in its segment, its summary and
   memory.pageIn(pages.findEvicted(position), page)
   pages.pageOut(page)
 
-  expect(segment.pages.size).toBe(0)
-  expect(segment.evictedPages.size).toBe(1)
+  expect(pages.pagesOf(segment).inMemory.size).toBe(0)
+  expect(pages.pagesOf(segment).evicted.size).toBe(1)
   expect(addPage).toHaveBeenCalledTimes(1)
   expect(pages.evictedLiveBytes).toBe(256)
 })

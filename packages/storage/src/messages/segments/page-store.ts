@@ -20,11 +20,18 @@ const UNUSED_CALLS = 30
 /** Slabs freed per call. Each takes 1 to 2 ms. */
 const RELEASED_SLABS_MAX = 8
 
+/** The pages that hold the entries of one segment. */
+export interface SegmentPages {
+  readonly inMemory: Set<Page>
+  readonly evicted: Set<EvictedPage>
+}
+
 export class PageStore {
   readonly buffers = new BufferPool()
   readonly #pageBytes: number
   readonly #pages = new Map<number, Page>()
   readonly #evicted = new Map<number, EvictedPage>()
+  readonly #bySegment = new WeakMap<Segment, SegmentPages>()
   readonly #numbers: PageNumbers
   #evictedLiveBytes = 0
   /** Oldest first. Older slabs are filled first, so that the newer ones can become free. */
@@ -132,7 +139,7 @@ export class PageStore {
     const { used } = page
     this.#evicted.delete(evicted.number)
     this.#evictedLiveBytes -= evicted.liveBytes
-    evicted.segment?.evictedPages.delete(evicted)
+    if (evicted.segment !== undefined) this.pagesOf(evicted.segment).evicted.delete(evicted)
     this.#add(page, evicted.number, evicted.segment)
     page.used = used
     page.sealed = true
@@ -154,6 +161,15 @@ export class PageStore {
     this.#numbers.release(Math.floor(position / PAGE_SPAN))
   }
 
+  pagesOf(segment: Segment): SegmentPages {
+    let pages = this.#bySegment.get(segment)
+    if (pages === undefined) {
+      pages = { inMemory: new Set(), evicted: new Set() }
+      this.#bySegment.set(segment, pages)
+    }
+    return pages
+  }
+
   /** Evicts a page. Its contents must be on disk. */
   pageOut(page: Page): void {
     if (!page.isSummarized) page.isSummarized = page.segment?.summary?.addPage(page) === true
@@ -165,7 +181,7 @@ export class PageStore {
   addEvicted(evicted: EvictedPage): void {
     this.#evicted.set(evicted.number, evicted)
     this.#evictedLiveBytes += evicted.liveBytes
-    evicted.segment?.evictedPages.add(evicted)
+    if (evicted.segment !== undefined) this.pagesOf(evicted.segment).evicted.add(evicted)
   }
 
   /** See `EvictedPage.quarantine`. */
@@ -192,7 +208,7 @@ export class PageStore {
     this.#evictedLiveBytes -= bytes
     if (evicted.liveMessages > 0) return
     this.#evicted.delete(evicted.number)
-    evicted.segment?.evictedPages.delete(evicted)
+    if (evicted.segment !== undefined) this.pagesOf(evicted.segment).evicted.delete(evicted)
     evicted.spill?.release()
   }
 
@@ -295,13 +311,13 @@ export class PageStore {
   #add(page: Page, number: number, segment: Segment | undefined): Page {
     page.begin(number, segment)
     this.#pages.set(number, page)
-    segment?.pages.add(page)
+    if (segment !== undefined) this.pagesOf(segment).inMemory.add(page)
     return page
   }
 
   #remove(page: Page): void {
     this.#pages.delete(page.number)
-    page.segment?.pages.delete(page)
+    if (page.segment !== undefined) this.pagesOf(page.segment).inMemory.delete(page)
     if (this.#latest === page) this.#latest = undefined
     this.#free(page)
   }

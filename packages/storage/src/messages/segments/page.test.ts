@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { testSegment } from '../../../test-support/messages/test-memory.ts'
 import { HUGE_ENTRY_BYTES } from '../entries/entry.ts'
 import { Page } from './page.ts'
-import type { SpillFile } from './spill-files.ts'
+import type { SpillFile } from './spill-file.ts'
 
 const SPILL = {} as SpillFile
 

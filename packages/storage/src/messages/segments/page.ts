@@ -7,14 +7,18 @@ import { assert } from '@warren/kernel'
 import { HUGE_ENTRY_BYTES, viewOf } from '../entries/entry.ts'
 import { PageLocation } from './addresses/page-location.ts'
 import type { Segment } from './segment.ts'
-import type { Slab } from './slab.ts'
-import type { SpillFile } from './spill-files.ts'
+import type { SpillFile } from './spill-file.ts'
 
 /** Each live bit covers 32 bytes. Every message is at least that long, so no two messages begin in one granule. */
 const GRANULE_SHIFT = 5
 export const MESSAGE_BYTES_MIN = 1 << GRANULE_SHIFT
 /** A paged-out message has one byte for its references and its live bit. */
 export const PAGE_REFERENCES_MAX = 127
+
+/** The slab from which a pooled page was cut. */
+interface PageSource {
+  putBack(page: Page): void
+}
 
 export class Page {
   readonly buffer: Buffer
@@ -42,14 +46,14 @@ export class Page {
   /** Pins a page that was read back until its reader accesses it, for at most this many periodic calls (PAGING-2). */
   awaited = 0
   /** Undefined for an unpooled page. */
-  readonly slab: Slab | undefined
+  readonly slab: PageSource | undefined
   /** The page holds one record, at offset 0. */
   readonly isSingle: boolean
   readonly #liveBits: Uint32Array
   /** By granule, the result of `referencesAt`. Undefined until a message is shared, which on many nodes none is. */
   #references: Uint8Array | undefined = undefined
 
-  constructor(buffer: Buffer, slab: Slab | undefined, isSingle = false) {
+  constructor(buffer: Buffer, slab: PageSource | undefined, isSingle = false) {
     this.slab = slab
     this.isSingle = isSingle
     this.buffer = buffer

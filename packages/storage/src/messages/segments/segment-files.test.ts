@@ -5,7 +5,7 @@ import { isPending, nextTurn, RecordingDisk } from '../../../test-support/messag
 import { SEGMENT_BYTES, segmentName, testFiles } from '../../../test-support/messages/test-log.ts'
 import { testSegment } from '../../../test-support/messages/test-memory.ts'
 import { parseFileHeader } from '../../file-header.ts'
-import type { SegmentFile } from './segment-files.ts'
+import type { SegmentFile } from './segment.ts'
 
 const EIO = new Error('EIO')
 const FULL = new DiskFullError('ENOSPC')

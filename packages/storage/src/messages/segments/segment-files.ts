@@ -7,12 +7,13 @@
  * time, oldest first, so the ids in use have no gap.
  */
 import { type Disk, type DiskFile, DiskFullError, type Log, UnreadableError } from '@warren/kernel'
-import type { BlockOwner, Crc32 } from '../../block.ts'
+import type { Crc32 } from '../../block.ts'
 import { encodeFileHeader, FILE_HEADER_BYTES, ownerOf } from '../../file-header.ts'
 import { NO_PAUSE, type Pause } from '../../pause.ts'
 import { SegmentRange } from '../range/segment-range.ts'
-import { type Segment, segmentOf } from './segment.ts'
+import { type Segment, type SegmentFile, segmentOf } from './segment.ts'
 import { type ReadSummary, readSummary, SegmentSummary } from './segment-summary.ts'
+import type { SpillSegment } from './spill-file.ts'
 
 const FILE_NAME = /^messages-(\d{1,15})\.segment$/
 const SUMMARY_NAME = /^messages-(\d{1,15})\.summary$/
@@ -20,18 +21,6 @@ const SUMMARY_NAME = /^messages-(\d{1,15})\.summary$/
 const SPARES_MAX = 2
 /** Spares are removed after this many calls of `maintain` without a new segment. */
 const IDLE_CALLS = 5
-
-export interface SegmentFile {
-  readonly name: string
-  bytes: number
-  /** Open while blocks are written to it. */
-  handle: DiskFile | undefined
-}
-
-export interface SpillSegment {
-  readonly file: SegmentFile
-  readonly owner: BlockOwner
-}
 
 interface SegmentFilesOptions {
   readonly disk: Disk

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { damaged, noteEntry, settleEntry, TestMemory, testSegment } from '../../../test-support/messages/test-memory.ts'
 import { QUEUE_ENTRY_BYTES, viewOf } from '../entries/entry.ts'
 import { forEachRecord, readSummary, SegmentSummary } from './segment-summary.ts'
-import { SpillFile } from './spill-files.ts'
+import { SpillFile } from './spill-file.ts'
 
 const { owner } = testSegment()
 const BLOCKS = { end: 1_000_000, blocks: 3, lastBlockAt: 900, firstSequence: 5, lastSequence: 7 }

@@ -25,8 +25,8 @@ import {
   writePrefix,
   writeQueue,
 } from '../entries/entry.ts'
-import { forEachLive } from './evicted-page.ts'
-import type { Page } from './page.ts'
+import type { PageLocation } from './addresses/page-location.ts'
+import { forEachLive, type LiveEntries } from './live-entries.ts'
 
 const MAGIC = 0x5753554d
 const VERSION = 1
@@ -52,6 +52,13 @@ export interface ReadSummary {
   readonly blocks: SummarizedBlocks
 }
 
+interface WrittenPage extends LiveEntries {
+  readonly buffer: Buffer
+  readonly location: PageLocation
+  /** Defined if the page is in a spill file, to which `location` then refers. */
+  readonly spill: object | undefined
+}
+
 /** Builds the summary of one segment. */
 export class SegmentSummary {
   #buffer = Buffer.allocUnsafeSlow(4096)
@@ -69,7 +76,7 @@ export class SegmentSummary {
   }
 
   /** Adds the live messages of a fully written page and returns whether it did. About 0.1 µs per message. */
-  addPage(page: Page): boolean {
+  addPage(page: WrittenPage): boolean {
     if (this.isClosed || page.spill !== undefined) return false
     const { buffer, view, location } = page
     forEachLive(page, (at, head) => this.#add(view, at, contentStartOf(buffer, head), location.offsetOf(at)))

@@ -1,12 +1,18 @@
 /** One section of the log on disk. Its file is created before the first block is written, usually in advance. */
+
+import type { DiskFile } from '@warren/kernel'
 import type { BlockOwner, Crc32 } from '../../block.ts'
 import { FILE_HEADER_BYTES, type FileHeader, ownerOf } from '../../file-header.ts'
 import { ENTRY_LAYOUT, type EntryLayout, LAYOUT_1 } from '../entries/entry.ts'
 import { isEntryBlockIntact } from '../entries/entry-block.ts'
-import type { EvictedPage } from './evicted-page.ts'
-import type { Page } from './page.ts'
-import type { SegmentFile } from './segment-files.ts'
 import type { SegmentSummary } from './segment-summary.ts'
+
+export interface SegmentFile {
+  readonly name: string
+  bytes: number
+  /** Open while blocks are written to it. */
+  handle: DiskFile | undefined
+}
 
 export class Segment {
   readonly id: number
@@ -18,9 +24,6 @@ export class Segment {
   /** The live messages in this segment. `liveBytes` is the size of their entries. */
   liveMessages = 0
   liveBytes = 0
-  /** The pages in memory that hold entries of this segment. */
-  readonly pages = new Set<Page>()
-  readonly evictedPages = new Set<EvictedPage>()
   /** Blocks that have been opened and are not yet durable. */
   pendingBlocks = 0
   durableBlocks = 0

@@ -4,42 +4,17 @@
  * is removed when none of its pages is needed.
  */
 import { DiskFullError } from '@warren/kernel'
-import type { BlockOwner } from '../../block.ts'
 import { ENTRY_KIND, KIND_MESSAGE, sealEntry, sealHugeEntry } from '../entries/entry.ts'
 import { PageLocation } from './addresses/page-location.ts'
 import type { Page } from './page.ts'
-import type { SegmentFile, SegmentFiles, SpillSegment } from './segment-files.ts'
+import type { SegmentFiles } from './segment-files.ts'
+import { SpillFile } from './spill-file.ts'
 
 interface SpillFilesOptions {
   readonly files: SegmentFiles
   /** Called when the write of a page has ended. After a successful write, the page may be evicted. */
   written(page: Page): void
   onFailure(error: Error): void
-}
-
-export class SpillFile {
-  readonly file: SegmentFile
-  readonly owner: BlockOwner
-  /** The number of pages in this file that are still needed. */
-  pages = 0
-  isFull = false
-  readonly #remove: (file: SpillFile) => void
-
-  constructor({ file, owner }: SpillSegment, remove: (file: SpillFile) => void) {
-    this.file = file
-    this.owner = owner
-    this.#remove = remove
-  }
-
-  /** Call when a page in this file is no longer needed. */
-  release(): void {
-    this.pages -= 1
-    this.removeIfDone()
-  }
-
-  removeIfDone(): void {
-    if (this.isFull && this.pages === 0) this.#remove(this)
-  }
 }
 
 export class SpillFiles {

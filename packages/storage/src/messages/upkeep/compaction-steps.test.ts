@@ -9,7 +9,7 @@ import { HUGE_ENTRY_BYTES, isEntryIntact } from '../entries/entry.ts'
 import type { EvictedPage } from '../segments/evicted-page.ts'
 import type { Page } from '../segments/page.ts'
 import type { Segment } from '../segments/segment.ts'
-import type { SpillFile } from '../segments/spill-files.ts'
+import type { SpillFile } from '../segments/spill-file.ts'
 import { BlockQueue } from '../writing/block-queue.ts'
 import { Compaction, type IsSettled } from './compaction.ts'
 
@@ -67,7 +67,7 @@ test('the live messages of the oldest segment are appended again, and their page
   const [, dead] = [100, 200, 300].map((bytes, i) => held.add(old, bytes, [[7 + i, 1]]))
   memory.release(dead)
   expect([compaction.maintain(), ports.copied, copies()]).toEqual([true, [100, 300], [[7], [9]]])
-  expect([old.liveMessages, old.pages.size, newest.liveBytes]).toEqual([0, 0, 400])
+  expect([old.liveMessages, held.pages.pagesOf(old).inMemory.size, newest.liveBytes]).toEqual([0, 0, 400])
   expect(compaction.maintain()).toBe(false)
 })
 

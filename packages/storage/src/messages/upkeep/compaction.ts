@@ -157,7 +157,7 @@ export class Compaction {
   /** Appends all live messages of the segment again that are in memory, whatever it wastes. */
   evacuate(segment: Segment): void {
     assert(this.#pauses === 0, 'COMPACT-6: no settled message is live')
-    for (const page of segment.pages) this.#reappend(page, Number.POSITIVE_INFINITY)
+    for (const page of this.#memory.pages.pagesOf(segment).inMemory) this.#reappend(page, Number.POSITIVE_INFINITY)
   }
 
   /** Returns the number of bytes appended. */
@@ -167,12 +167,12 @@ export class Compaction {
     if (oldest === this.#stuck && this.#options.isSettled() === undefined) return 0
     if (oldest.pendingBlocks > 0 || !this.#isWasteful(oldest)) return 0
     let moved = 0
-    for (const page of oldest.pages) {
+    for (const page of this.#memory.pages.pagesOf(oldest).inMemory) {
       if (moved >= budget) return moved
       moved += this.#reappend(page, budget - moved)
     }
     if (moved > 0) return moved // A page may still have messages to move.
-    for (const evicted of oldest.evictedPages) {
+    for (const evicted of this.#memory.pages.pagesOf(oldest).evicted) {
       if (evicted.isDamaged) continue // A damaged page disappears when its queues release the messages.
       this.#options.requestPageIn(evicted)
       return 0

@@ -6,6 +6,7 @@
  * SUMMARY-2 A summary is removed with its segment. Recovery ignores one that is damaged or belongs to another segment.
  */
 import { DiskFullError } from '@warren/kernel'
+import type { PageStore } from '../segments/page-store.ts'
 import type { Segment } from '../segments/segment.ts'
 import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { QueueTable } from '../tables/queue-table.ts'
@@ -17,6 +18,7 @@ const PAGES_PER_STEP = 8
 
 interface SummariesOptions {
   readonly files: SegmentFiles
+  readonly pages: Pick<PageStore, 'pagesOf'>
   readonly queues: QueueTable
   /** The segments in use, oldest first. The last one is being appended to. */
   segments(): readonly Segment[]
@@ -72,7 +74,7 @@ export class Summaries {
     const { summary } = segment
     if (summary === undefined) return
     let left = PAGES_PER_STEP
-    for (const page of segment.pages) {
+    for (const page of this.#options.pages.pagesOf(segment).inMemory) {
       if (page.isSummarized || page.liveMessages === 0) continue
       if (left === 0) return
       left -= 1

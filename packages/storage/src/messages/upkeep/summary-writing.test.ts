@@ -25,6 +25,7 @@ function setUp(pages = 1, count = 2) {
   const log = { appended: 5, durable: 5, failures: [] as Error[] }
   const summaries = new Summaries({
     files: testFiles(disk, true),
+    pages: held.pages,
     queues,
     segments: () => segments,
     appendedSequence: () => log.appended,

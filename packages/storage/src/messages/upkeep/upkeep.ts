@@ -61,6 +61,7 @@ export class Upkeep {
       memorySlackBytes: sizes.memorySlackBytes ?? 64 * pages.pageBytes,
     })
     this.#summaries = new Summaries({
+      pages: opened.pages,
       files,
       queues,
       segments,
@@ -110,7 +111,7 @@ export class Upkeep {
     await retire()
     for (const segment of retirement.segmentsInUse.filter((each) => each.id <= lastId && each !== blocks.segment)) {
       this.#compaction.evacuate(segment)
-      for (const evicted of segment.evictedPages) {
+      for (const evicted of opened.pages.pagesOf(segment).evicted) {
         if (evicted.isDamaged) return
         await paging.readBack(evicted)
         this.#compaction.evacuate(segment)

@@ -17,8 +17,8 @@ import { joinChecksum } from '../entries/checksum.ts'
 import { entryChecksum, sealHugeEntry } from '../entries/entry.ts'
 import { NO_ENTRIES, sealEntryBlock } from '../entries/entry-block.ts'
 import type { Page } from '../segments/page.ts'
-import type { Segment } from '../segments/segment.ts'
-import type { SegmentFile, SegmentFiles } from '../segments/segment-files.ts'
+import type { Segment, SegmentFile } from '../segments/segment.ts'
+import type { SegmentFiles } from '../segments/segment-files.ts'
 import type { Block, BlockQueue } from './block-queue.ts'
 
 /**

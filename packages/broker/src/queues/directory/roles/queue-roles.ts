@@ -30,11 +30,12 @@ import {
 import type { MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { DormantQueues } from '../../leader/dormant/dormant-queues.ts'
-import { hasLedSince } from '../../leader/inheritance.ts'
 import type { LocalHandle } from '../../leader/local-handle.ts'
+import { handleOf } from '../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import type { LocalQueues } from '../../leader/local-queues.ts'
+import { hasLedSince } from '../../leader/queue-history.ts'
 import { TransientBacklogs } from '../../mirror/transient-backlogs.ts'
 import { RECALL_COST } from '../../records/notes/return-notes.ts'
 import { takeOverStandby } from '../../records/notes/standby-notes.ts'
@@ -272,7 +273,8 @@ export class QueueRoles {
   /** The handle of a queue that this node leads. The queue begins dormant if it can. */
   lead(record: QueueRecord): LocalHandle {
     const { mirrors, resendBuffers, local, dormant, changed } = this.#parts
-    const known = local.find(record.uid)?.handle ?? dormant.handle(record.uid)
+    const open = local.find(record.uid)
+    const known = open === undefined ? dormant.handle(record.uid) : handleOf(open)
     if (known !== undefined) return known
 
     const isPromotion = mirrors.replica(record.uid) !== undefined
@@ -302,7 +304,7 @@ export class QueueRoles {
     const recovered = claimed && takeOverStandby(record, claimed, metadata.current.sites.lastChange, messageLog)
     const replica = mirrors.release(record.uid)
     const handle = replica === undefined ? dormant.begin(record, recovered) : undefined
-    return handle ?? local.open(record, recovered, replica).handle
+    return handle ?? handleOf(local.open(record, recovered, replica))
   }
 
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */

@@ -73,7 +73,7 @@ test.each([
 test('a message of an unsafe commit is not moved', async () => {
   const { queue, publish, move, outcomes } = await open()
   await publish('m')
-  queue.commits.conceal([queue.lastIndex])
+  queue.handle.commits.conceal([queue.lastIndex])
 
   move()
 

@@ -26,7 +26,7 @@ import type { FormerMembers } from '../../mirror/former-members.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
 import type { PeerLateness } from '../../mirror/slow-peers/peer-lateness.ts'
 import { DormantQueue } from '../dormant-queue.ts'
-import { LocalHandle, type WakePurpose } from '../local-handle.ts'
+import { handleOf, LocalHandle, type WakePurpose } from '../local-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { LocalQueues } from '../local-queues.ts'
 import {
@@ -333,7 +333,7 @@ export class DormantQueues {
 
   #sleep(queue: LocalQueue): void {
     const local = this.#local
-    const { handle } = queue
+    const handle = handleOf(queue)
     local.counts.trends.suspend(queue)
     local.remove(queue)
     const dormant = fallAsleep(queue, local, this.#options.suspend)

@@ -16,10 +16,11 @@ import { parseProgress } from '../../records/notes/restore-notes.ts'
 import { returnsNote } from '../../records/notes/return-notes.ts'
 import { DORMANT_MESSAGES_MAX, type DormantDependencies, DormantQueue } from '../dormant-queue.ts'
 import { indexAfterTakeover } from '../indexes/index-reservations.ts'
-import { adoptWith, erasOf, mayHavePriorities, recoveredWatermark } from '../inheritance.ts'
+import { adoptWith, mayHavePriorities, recoveredWatermark } from '../inheritance.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import { ofThisOrder } from '../pump/delivery-notes.ts'
 import { orderOf } from '../pump/machine-settings.ts'
+import { erasOf } from '../queue-history.ts'
 
 /** Waking reads every note, which must fit into a few slices. */
 const NOTES_MAX = 1024

@@ -106,7 +106,7 @@ test('the storage totals learn which part of a queue waits for a dead-letter tar
 
   queue.settle(sink.indexes[0], 'requeue')
   queue.settle(sink.indexes[1], 'discard')
-  expect(queue.commits.isRemovable(sink.indexes[1])).toBe(false)
+  expect(queue.handle.commits.isRemovable(sink.indexes[1])).toBe(false)
   await cluster.quiet()
 
   const others = { count: 3, bodyBytes: 96 }

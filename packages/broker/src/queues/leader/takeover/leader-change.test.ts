@@ -54,7 +54,7 @@ test('a queue is not idle while a commit waits for the log', async () => {
   const { queue, cluster } = await ledQueue()
   queue.note('key', 'text')
 
-  queue.commits.whenStored(vi.fn())
+  queue.handle.commits.whenStored(vi.fn())
   expect(queue.isAtRest).toBe(false)
 
   await cluster.quiet()

@@ -83,7 +83,7 @@ describe('a restored message', () => {
 test('a restored id makes a later publish a duplicate', async () => {
   const original = await open({ 'x-message-deduplication': true })
   const { sink, restore, queue } = await open({ 'x-message-deduplication': true })
-  original.queue.commits.write(withId('one'), false)
+  original.queue.handle.commits.write(withId('one'), false)
 
   for (const id of original.source.standingIds()) sink.restoreId(id.exchange, { ...id, index: queue.nextIndex })
   restore({})

@@ -10,6 +10,7 @@ import type { RememberedId } from '../../deduplication/remembered-ids.ts'
 import { returnsNote, returnsText } from '../../records/notes/return-notes.ts'
 import { markNextRedelivered, notePriority } from '../inheritance.ts'
 import type { LocalHandle } from '../local-handle.ts'
+import { handleOf } from '../local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
 import type { NotingQueue } from './noting-queue.ts'
@@ -18,8 +19,8 @@ import type { NotingQueue } from './noting-queue.ts'
 export class SnapshotSource {
   readonly #handle: LocalHandle
 
-  constructor({ handle }: LocalQueue) {
-    this.#handle = handle
+  constructor(queue: LocalQueue) {
+    this.#handle = handleOf(queue)
   }
 
   get #local(): LocalQueue {
@@ -101,8 +102,8 @@ export class RestoreSink {
   readonly #handle: LocalHandle
   readonly #clock: Clock
 
-  constructor({ handle }: LocalQueue, clock: Clock) {
-    this.#handle = handle
+  constructor(queue: LocalQueue, clock: Clock) {
+    this.#handle = handleOf(queue)
     this.#clock = clock
   }
 

@@ -46,7 +46,7 @@ import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_NEEDS_QUEUE, writeProduce } fro
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
 import { type SharedRecord, UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
-import type { ResendBuffers, VhostPart } from './resend-buffers.ts'
+import type { ResendHost, VhostPart } from './resend-host.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
@@ -81,10 +81,10 @@ export class ResendBuffer implements GateWaiter {
 
   readonly uid: QueueUid
   readonly gate = new FlowGate()
-  readonly #resendBuffers: ResendBuffers
+  readonly #resendBuffers: ResendHost<ResendBuffer>
   readonly #unconfirmed: UnconfirmedPublishes
   readonly #lease: Lease
-  readonly #vhostPart: VhostPart
+  readonly #vhostPart: VhostPart<ResendBuffer>
   #record: QueueRecord
   #target: Target | undefined = undefined
   /** The next sequence to send to the target. */
@@ -108,7 +108,7 @@ export class ResendBuffer implements GateWaiter {
   /** WINDOW-5. Defined from the first wait at the full window until the queue answers. */
   #answerGate: FlowGate | undefined = undefined
 
-  constructor(record: QueueRecord, resendBuffers: ResendBuffers) {
+  constructor(record: QueueRecord, resendBuffers: ResendHost<ResendBuffer>) {
     this.uid = record.uid
     this.#record = record
     this.#isOfCleanSessions = servesCleanSessions(record)

@@ -12,6 +12,7 @@ import { readProduced, readProducedFailure, reportsDormancy } from '../../record
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { SlabPool } from '../peers/unconfirmed-publishes.ts'
 import { ResendBuffer } from './resend-buffer.ts'
+import type { ResendHost, VhostPart } from './resend-host.ts'
 import { WakeWindows } from './wake-windows.ts'
 
 /** Publishers wait while all buffers together store more than this. */
@@ -22,13 +23,6 @@ const AFTER_STOP_BYTES_MAX = 8_388_608
 const RETARGET_COST = 16
 /** RESEND-7. Enough for the publishes that a busy vhost has in flight to a healthy leader. */
 const VHOST_RESERVE_BYTES = 262_144
-
-/** One vhost's part of all buffers. */
-export interface VhostPart {
-  bytes: number
-  /** The buffers whose publishers have had to wait for capacity since the part was last within the reserve. */
-  readonly waiting: Set<ResendBuffer>
-}
 
 interface ResendBuffersOptions {
   readonly nodeId: NodeId
@@ -46,7 +40,7 @@ interface ResendBuffersOptions {
   readonly openLane: (node: NodeId) => PeerConnection | undefined
 }
 
-export class ResendBuffers {
+export class ResendBuffers implements ResendHost<ResendBuffer> {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly publisher: LocalPublisher
@@ -69,7 +63,7 @@ export class ResendBuffers {
   /** The buffers that wait for a congested lane, or for a leader that has stopped this node. */
   readonly #unsent = new Set<ResendBuffer>()
   /** By the vhost's account, so that a part ends with its vhost. */
-  readonly #parts = new WeakMap<Account, VhostPart>()
+  readonly #parts = new WeakMap<Account, VhostPart<ResendBuffer>>()
   #bufferedBytes = 0
   #isFull = false
 
@@ -103,11 +97,11 @@ export class ResendBuffers {
   }
 
   /** Hot. Whether the vhost's publishers must wait (RESEND-7). */
-  isFullFor(part: VhostPart): boolean {
+  isFullFor(part: VhostPart<ResendBuffer>): boolean {
     return this.#isFull && part.bytes > this.#reserveBytes
   }
 
-  partOf(vhost: VhostName): VhostPart {
+  partOf(vhost: VhostName): VhostPart<ResendBuffer> {
     const account = this.account.ofVhost(vhost)
     const part = this.#parts.get(account) ?? { bytes: 0, waiting: new Set() }
     this.#parts.set(account, part)
@@ -240,13 +234,13 @@ export class ResendBuffers {
   }
 
   /** Counts bytes that a buffer has stored. */
-  reserve(part: VhostPart, bytes: number): void {
+  reserve(part: VhostPart<ResendBuffer>, bytes: number): void {
     part.bytes += bytes
     this.#bufferedBytes += bytes
     if (this.#bufferedBytes > this.#bufferedBytesMax) this.#isFull = true
   }
 
-  release(part: VhostPart, bytes: number): void {
+  release(part: VhostPart<ResendBuffer>, bytes: number): void {
     part.bytes -= bytes
     this.#bufferedBytes -= bytes
     if (part.waiting.size > 0 && part.bytes <= this.#reserveBytes) {

@@ -3,6 +3,7 @@
  * to be dead-lettered follow once their target has capacity, until all queues are empty.
  */
 import type { LocalQueue } from '@warren/broker'
+import { handleOf } from '@warren/broker'
 import type { LogIndex, NodeId } from '@warren/kernel'
 import type { SimNode } from '../../../cluster/sim-node.ts'
 import type { World } from '../../../world/world.ts'
@@ -148,11 +149,11 @@ export class Drain {
         const ends = (isDeadLetter(copy) ? [index] : entry.indexes).map((each) => queue.ends.get(each))
         const end = ends.find((each) => each !== undefined)
         if (end !== undefined) world.fail(`${copy} is in queue ${queue.name} again, ${end.ending} at ${end.atMs} ms`)
-        const level = levelOf(local.handle, entry)
+        const level = levelOf(handleOf(local), entry)
         // A client had waited for the message behind a corrupt one, and has requeued it.
         const isBack = this.#options.isRotting && result.value.redelivered && index <= last
         // The message arrived while others were being read from disk, and may precede them.
-        const isAhead = hasPriorities && goesFirst(local.handle, result.value.redelivered)
+        const isAhead = hasPriorities && goesFirst(handleOf(local), result.value.redelivered)
         const isLate = isBack || isAhead || index > newest
         if (!isLate && (level > lastLevel || (level === lastLevel && index <= last))) {
           world.fail(`queue ${queue.name} gives ${index} of priority ${level} after ${last} of ${lastLevel}`)

@@ -11,6 +11,7 @@
  *   dead-lettered only by another leader.
  */
 import type { LocalQueue, PumpedQueue } from '@warren/broker'
+import { handleOf } from '@warren/broker'
 import type { LogIndex, Position, QueueUid } from '@warren/kernel'
 import { isRetaining, type Metadata } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
@@ -80,7 +81,7 @@ export class Endings {
     this.counts[ending] += 1
     const queue = this.#ledger.queue(local.uid)
     const leader = local as LocalQueue // The only implementation.
-    const { handle } = leader
+    const handle = handleOf(leader)
     if (!this.#checker.hasObserved(handle, index)) this.#checker.observe(node, messageLog, handle, index, position)
     const copy =
       queue.byIndex.get(index) ?? this.#world.fail(`queue ${queue.name} has let go ${index}, which it had not`)

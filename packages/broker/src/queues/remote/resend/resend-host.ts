@@ -1,0 +1,41 @@
+import type { MetadataAccess } from '@warren/cluster'
+import type { Log, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
+import type { Account } from '@warren/resources'
+import type { TurnTime } from '../../../turn.ts'
+import type { LocalHandle } from '../../leader/local-handle.ts'
+import type { LocalPublisher } from '../../leader/local-publisher.ts'
+import type { PeerConnection } from '../peers/peer-connection.ts'
+import type { SlabPool } from '../peers/unconfirmed-publishes.ts'
+import type { WakeWindows } from './wake-windows.ts'
+
+/** One vhost's part of all buffers. */
+export interface VhostPart<Member> {
+  bytes: number
+  /** The buffers whose publishers have had to wait for capacity since the part was last within the reserve. */
+  readonly waiting: Set<Member>
+}
+
+/** The services and the budget that the resend buffers of a node share. `ResendBuffers` documents each member. */
+export interface ResendHost<Member> {
+  readonly nodeId: NodeId
+  readonly incarnation: number
+  readonly publisher: LocalPublisher
+  readonly timers: Timers
+  readonly time: TurnTime
+  readonly log: Log
+  readonly refusals: Refusals
+  readonly metadata: Pick<MetadataAccess, 'current' | 'servesAlone' | 'hasExited'>
+  readonly account: Account
+  readonly slabs: SlabPool
+  readonly windows: WakeWindows
+  readonly isFilling: boolean
+  readonly afterStopBytesMax: number
+  localHandle(uid: QueueUid): LocalHandle | undefined
+  peer(node: NodeId): PeerConnection | undefined
+  partOf(vhost: VhostName): VhostPart<Member>
+  isFullFor(part: VhostPart<Member>): boolean
+  reserve(part: VhostPart<Member>, bytes: number): void
+  release(part: VhostPart<Member>, bytes: number): void
+  activate(member: Member): void
+  hasUnsent(member: Member): void
+}
