@@ -23,7 +23,7 @@ describe('login', () => {
     const node = new ScriptedNode()
     for (const password of ['guest', 'wrong']) {
       const { connection, done } = node.connect()
-      connection.authenticateSasl('PLAIN', plain('guest', password), done)
+      connection.login.authenticateSasl('PLAIN', plain('guest', password), done)
     }
     expect(node.run()).toEqual(['done', 'barrier', refusal(invalid('guest'))])
     const login = { protocol: 'Test 1.0', user: 'guest', peer: '127.0.0.1:1', mechanism: 'PLAIN' }
@@ -39,14 +39,14 @@ describe('login', () => {
     const node = new ScriptedNode()
     const { connection, done } = node.connect()
     node.service.unapplied.push(command)
-    connection.authenticate('PLAIN', { user, password: 'new' }, done)
+    connection.login.authenticate('PLAIN', { user, password: 'new' }, done)
     expect(node.run()).toEqual(['barrier', 'done'])
   })
 
   test('an empty password is refused without a read barrier', () => {
     const node = new ScriptedNode()
     const { connection, done } = node.connect()
-    connection.authenticate('PLAIN', { user: 'guest', password: '' }, done)
+    connection.login.authenticate('PLAIN', { user: 'guest', password: '' }, done)
     expect(node.run()).toEqual([refusal(invalid('guest'))])
   })
 
@@ -57,7 +57,7 @@ describe('login', () => {
   ])('an unusable response to %s is refused', (mechanism, response, reason, delaysClose) => {
     const node = new ScriptedNode({ authMechanisms: ['PLAIN', 'AMQPLAIN', 'EXTERNAL'] })
     const { connection, done } = node.connect()
-    connection.authenticateSasl(mechanism, Buffer.from(response), done)
+    connection.login.authenticateSasl(mechanism, Buffer.from(response), done)
     expect(node.run()).toEqual([{ kind: 'loginRefused', mechanism, reason, delaysClose }])
     expect(connection.facts()).toMatchObject({ authMechanism: mechanism, user: '' })
   })
@@ -65,7 +65,7 @@ describe('login', () => {
   test('over TLS, EXTERNAL logs in the user of the certificate', () => {
     const node = new ScriptedNode({ authMechanisms: ['EXTERNAL'] })
     const { connection, done } = node.connect(withTls({ userName: 'guest' }))
-    connection.authenticateSasl('EXTERNAL', Buffer.alloc(0), done)
+    connection.login.authenticateSasl('EXTERNAL', Buffer.alloc(0), done)
     expect([node.run(), connection.facts().user]).toEqual([['done'], 'guest'])
   })
 
@@ -75,7 +75,7 @@ describe('login', () => {
   ])('a login with the certificate %j is refused', (peer, reason) => {
     const node = new ScriptedNode()
     const { connection, done } = node.connect(withTls(peer))
-    connection.authenticateByCertificate(done)
+    connection.login.authenticateByCertificate(done)
     expect(node.run()).toEqual([refusal(`EXTERNAL login refused: ${reason}`, { mechanism: 'EXTERNAL' })])
   })
 
@@ -84,7 +84,7 @@ describe('login', () => {
     const insider = { name: 'shovel', tags: [], permissions: UNRESTRICTED }
     for (const user of ['shovel', 'guest']) {
       const { connection, done } = node.connect({ transport: { insider } })
-      connection.authenticate('PLAIN', { user, password: '' }, done)
+      connection.login.authenticate('PLAIN', { user, password: '' }, done)
     }
     expect(node.run()).toEqual(['done', refusal(invalid('guest'))])
   })
@@ -93,7 +93,7 @@ describe('login', () => {
     const node = new ScriptedNode()
     const [own, other] = ['guest', 'ann'].map((trustedUser) => node.connect({ transport: { trustedUser } }))
     for (const { connection, done } of [own, other])
-      connection.authenticate('PLAIN', { user: 'guest', password: 'x' }, done)
+      connection.login.authenticate('PLAIN', { user: 'guest', password: 'x' }, done)
     expect(node.run()).toEqual(['done', 'barrier', refusal(invalid('guest'))])
     own.connection.openSession('/', () => {})
     node.run()
@@ -105,14 +105,14 @@ describe('login', () => {
     node.service.addUser('ann')
     for (const user of ['ann', 'guest']) {
       const { connection, done } = node.connect({ transport: { isRelayed: true } })
-      connection.authenticate('PLAIN', { user, password: user }, done)
+      connection.login.authenticate('PLAIN', { user, password: user }, done)
     }
     expect(node.run()).toEqual(['done', refusal(expect.stringMatching(/only connect via localhost, not through an/))])
   })
 
   test('a user who was authenticated over HTTP is listed with that mechanism', () => {
     const { connection } = new ScriptedNode().connect()
-    connection.assumeUser('Basic', { name: 'ann', tags: [] })
+    connection.login.assumeUser('Basic', { name: 'ann', tags: [] })
     expect(connection.facts()).toMatchObject({ user: 'ann', authMechanism: 'Basic' })
   })
 })
@@ -126,7 +126,7 @@ describe('new credentials', () => {
     const node = new ScriptedNode()
     node.service.addUser('ann')
     const { connection, done } = node.open()
-    connection.reauthenticate(response, done)
+    connection.login.reauthenticate(response, done)
     expect([node.run(), connection.facts().user]).toEqual([effects, 'guest'])
   })
 
@@ -137,7 +137,7 @@ describe('new credentials', () => {
     node.context.logins = { logIn: (_attempt, done) => done({ ok: true, value }) }
     const { connection, done } = node.open('claimed')
     for (const response of [plain('claimed'), plain('subject'), plain('subject', 'expired'), Buffer.from('x')])
-      connection.reauthenticate(response, done)
+      connection.login.reauthenticate(response, done)
     expect(node.run()).toMatchObject([
       { done: [true] },
       { done: [true] },
@@ -156,7 +156,7 @@ describe('new credentials', () => {
     client.subscribe()
     node.run()
     node.service.permit('guest', { read: '' })
-    client.connection[method](secret, client.done)
+    client.connection.login[method](secret, client.done)
     expect(node.run()).toMatchObject([answer, 'q: cancel t', { aborted: { kind: 'accessRevoked' } }, 'q: hand over t'])
   })
 
@@ -218,7 +218,7 @@ describe('waiting', () => {
 
   test('a login has no outcome if the connection closes during its read barrier', () => {
     const { node, connection, done } = start()
-    connection.authenticate('PLAIN', { ...GUEST, password: 'wrong' }, done)
+    connection.login.authenticate('PLAIN', { ...GUEST, password: 'wrong' }, done)
     connection.close(done)
     expect(node.run()).toEqual(['hold', 'pause', 'barrier', 'done', 'resume'])
   })

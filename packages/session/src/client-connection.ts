@@ -1,32 +1,21 @@
 /**
- * A client's connection as the node sees it, from accept to close: it authenticates, opens one session, and appears in
- * lists and limits. A request ends with its `done` or with `ConnectionSink.refused`, and with neither after `close`.
- * An unknown user, password, vhost or permission is looked up once more after a read barrier before it is refused.
+ * A client's connection as the node sees it, from accept to close: it paces the input, has one session, and appears in
+ * lists. A request ends with its `done` or with `ConnectionSink.refused`, and with neither after `close`.
  */
 
-import {
-  type Attempt,
-  type Credentials,
-  disclosure,
-  type LoginError,
-  loginErrorText,
-  mayEnter,
-  type Principal,
-  readCredentials,
-} from '@warren/auth'
+import type { Attempt } from '@warren/auth'
 import type { ConnectionFacts } from '@warren/broker'
 import {
   type Cause,
   inputUnits,
-  present,
   type RefusalOutcome,
   type RefusedClient,
   type RefusedQueue,
-  type Result,
   type VhostName,
   WorkSource,
 } from '@warren/kernel'
-import type { Account, Lease, LimitSlot, ReachedLimit } from '@warren/resources'
+import type { Account, Lease } from '@warren/resources'
+import { ClientLogin } from './client-login.ts'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import type { ProtocolCounters } from './node/broker-counters.ts'
@@ -72,14 +61,11 @@ interface InputFacts {
   readonly delaysOthers: boolean
 }
 
-/** `password` is undefined if a certificate or the node itself has established the user's identity. */
-type Claim = { readonly user: string; readonly password: string | undefined }
-type Login = Result<Principal, LoginError>
-
 export class OpenConnection implements SessionHost {
   readonly serial: number
   readonly name: string
   readonly sink: ConnectionSink
+  readonly login: ClientLogin
   readonly reading: Reading
   readonly account: Account
   readonly work: WorkSource
@@ -88,8 +74,6 @@ export class OpenConnection implements SessionHost {
   readonly counters: ProtocolCounters
   readonly hasChannelRules: boolean
   readonly mayExceedNodeChannelLimit: boolean
-  /** The SASL mechanisms that this client may use. */
-  readonly mechanisms: readonly string[]
   session: OpenSession | undefined = undefined
   /** The remaining input ends with the protocol's close (FINISH-1). */
   hasOrderlyEnd = false
@@ -103,17 +87,12 @@ export class OpenConnection implements SessionHost {
   readonly #guard: MemoryGuard
   readonly #released: () => void
   readonly #connectedAtMs: number
-  #principal: Principal | undefined = undefined
-  #mechanism = ''
-  /** The name that the client gave with its password. */
-  #claimedUser = ''
   /** If set before `openSession`, no other connection to the vhost may have the same one, on any node. */
   uniqueId: string | undefined = undefined
   /** For the protocols that can report a nack only by closing the connection. */
   lastNackCause: Cause = 'leaderUnreachable'
   /** For the log lines about the end of the connection. It has a cause once the node has ended the connection. */
   closeFields: { readonly cause?: Cause } = NO_FIELDS
-  #slot: LimitSlot | undefined = undefined
   #isClosed = false
   #isAnnounced = false
   /** Pays for the input that the transport holds, such as an incomplete WebSocket frame, or for a closed one. */
@@ -151,100 +130,7 @@ export class OpenConnection implements SessionHost {
     guard.add(this)
     transport.recordClosesIn?.(this)
     broker.counters.limitedConnections += 1
-    const hasTls = transport.facts.tls !== undefined
-    this.mechanisms =
-      transport.mechanisms ?? broker.config.authMechanisms.filter((mechanism) => mechanism !== 'EXTERNAL' || hasTls)
-  }
-
-  /** Logs in with the response to one of `mechanisms`. */
-  authenticateSasl(mechanism: string, response: Uint8Array, done: () => void): void {
-    this.#mechanism = mechanism
-    if (!this.mechanisms.includes(mechanism)) {
-      this.sink.refused({
-        kind: 'loginRefused',
-        mechanism,
-        reason: `unknownMechanism: ${mechanism}`,
-        delaysClose: true,
-      })
-      return
-    }
-    if (mechanism === 'EXTERNAL') {
-      this.authenticateByCertificate(done)
-      return
-    }
-    const credentials = readCredentials(mechanism, Buffer.from(response))
-    if (credentials.ok) this.authenticate(mechanism, credentials.value, done)
-    else {
-      const delaysClose = credentials.error.kind !== 'wrongFieldType'
-      const reason = delaysClose
-        ? `${credentials.error.kind}: ${mechanism}`
-        : 'AMQPLAIN: LOGIN and PASSWORD have to be longstr'
-      this.sink.refused({ kind: 'loginRefused', mechanism, reason, delaysClose })
-    }
-  }
-
-  /** Logs in with a password. `mechanism` appears in lists and logs. */
-  authenticate(mechanism: string, { user, password }: Credentials, done: () => void): void {
-    const { insider, trustedUser } = this.#transport
-    this.#mechanism = mechanism
-    this.#claimedUser = user
-    if (insider?.name === user) this.#decided({ ok: true, value: insider }, done)
-    else this.#logIn({ user, password: user === trustedUser ? undefined : password }, false, done)
-  }
-
-  /** Logs in as the user of the client's certificate, which the listener has verified. */
-  authenticateByCertificate(done: () => void): void {
-    this.#mechanism = 'EXTERNAL'
-    const certificate = this.#transport.facts.tls?.peer
-    if (certificate?.userName !== undefined) {
-      this.#logIn({ user: certificate.userName, password: undefined }, false, done)
-      return
-    }
-    const reason = certificate === undefined ? 'connection peer presented no TLS (x.509) certificate' : 'no name found'
-    this.#refuseLogin('', `EXTERNAL login refused: ${reason}`)
-  }
-
-  /** Continues as a user whom `Broker.login` or `Broker.admit` has authenticated. */
-  assumeUser(mechanism: string, principal: Principal): void {
-    this.#mechanism = mechanism
-    this.#principal = principal
-  }
-
-  get hasExpiredToken(): boolean {
-    return this.#principal?.permissions?.hasExpired === true
-  }
-
-  /** Replaces an expiring token. For a password any secret is accepted, as in RabbitMQ. */
-  renewSecret(secret: string, done: () => void): void {
-    const { permissions } = this.#user
-    const renewed = (): void => {
-      done()
-      this.recheckPermissions()
-    }
-    if (permissions === undefined) renewed()
-    else {
-      this.wait<string | undefined>(
-        (resume) => permissions.renew(secret, resume),
-        (reason) => (reason === undefined ? renewed() : this.sink.refused({ kind: 'secretRefused', reason })),
-      )
-    }
-  }
-
-  /**
-   * Like `renewSecret`, for a new response to the SASL mechanism of the login. A password of the internal database is
-   * verified again. `done` receives false, and nothing changes, if the response names another user.
-   */
-  reauthenticate(response: Uint8Array, done: (isSameUser: boolean) => void): void {
-    const { name, permissions } = this.#user
-    const credentials = readCredentials(this.#mechanism, Buffer.from(response))
-    // A token names its user itself, and its backend compares the two.
-    if (credentials.ok && ![name, this.#claimedUser].includes(credentials.value.user)) done(false)
-    else if (credentials.ok && permissions !== undefined) this.renewSecret(credentials.value.password, () => done(true))
-    else
-      this.authenticateSasl(this.#mechanism, response, () => {
-        done(true)
-        this.recheckPermissions()
-      })
+    this.login = new ClientLogin(this, broker, protocol, transport)
   }
 
   /** Ends the subscriptions whose permission has been revoked. */
@@ -254,7 +140,8 @@ export class OpenConnection implements SessionHost {
 
   /** Checks the authenticated user's access to the vhost, and the connection limits. */
   openSession(vhost: string, done: (session: Session) => void): void {
-    this.#checkAccess(vhost as VhostName, false, done) // Only looked up.
+    const name = vhost as VhostName // Only looked up.
+    this.login.admit(name, () => this.#open(name, done))
   }
 
   /**
@@ -303,7 +190,7 @@ export class OpenConnection implements SessionHost {
     if (!this.countsTowardsLimits) return
     this.countsTowardsLimits = false
     this.#broker.counters.limitedConnections -= 1
-    this.#slot?.keepOnlyClientId()
+    this.login.slot?.keepOnlyClientId()
     this.session?.leaveChannelLimits()
   }
 
@@ -338,7 +225,7 @@ export class OpenConnection implements SessionHost {
     const losesPublishes = !this.#isClosed && this.closeFields.cause === undefined && this.isBlocked
     if (losesPublishes) this.record('resourceAlarm', 'drop')
     this.#isClosed = true
-    this.#slot?.leave()
+    this.login.slot?.leave()
     const isTransportClosed = !this.countsTowardsLimits // FINISH-4
     if (this.session === undefined) done?.()
     else this.session.close(done, isTransportClosed && !this.hasOrderlyEnd)
@@ -363,7 +250,7 @@ export class OpenConnection implements SessionHost {
 
   /** The same object is returned until the user or the vhost changes. */
   get identity(): RefusedClient {
-    const user = this.#principal?.name ?? ''
+    const user = this.login.principal?.name ?? ''
     const vhost = this.session?.vhost ?? ''
     if (this.#identity?.user !== user || this.#identity.vhost !== vhost)
       this.#identity = {
@@ -404,9 +291,9 @@ export class OpenConnection implements SessionHost {
       name: this.name,
       transport: this.#transport.facts,
       state: facts.state === 'running' ? this.#runningState() : facts.state,
-      user: this.#principal?.name ?? '',
+      user: this.login.principal?.name ?? '',
       vhost: this.session?.vhost ?? '',
-      authMechanism: this.#mechanism,
+      authMechanism: this.login.mechanism,
       channels: this.session?.channels.size ?? 0,
       connectedAtMs: this.#connectedAtMs,
       blocked: this.session?.blockFacts,
@@ -430,10 +317,6 @@ export class OpenConnection implements SessionHost {
         this.sink.resumeInput()
       })
     })
-  }
-
-  get #user(): Principal {
-    return present(this.#principal, 'the protocol authenticates the client first')
   }
 
   #pauseForTurn(): void {
@@ -468,124 +351,15 @@ export class OpenConnection implements SessionHost {
     return this.reading.isInFlow ? 'flow' : 'running'
   }
 
-  #logIn(claim: Claim, isFresh: boolean, done: () => void): void {
-    const { authenticator, metadata, logins } = this.#broker
-    const { peerHost } = this.#transport.facts
-    const { user, password } = claim
-    if (logins !== undefined) {
-      this.wait<Login>(
-        (resume) => logins.logIn({ user, password, peerHost, mqtt: this.mqtt }, resume),
-        (login) => this.#decided(login, done),
-      )
-      return
-    }
-    const login =
-      password === undefined
-        ? authenticator.admit(metadata.current, user, peerHost)
-        : authenticator.login(metadata.current, { user, password }, peerHost)
-    const mayBeStale = !login.ok && (login.error.kind === 'unknownUser' || login.error.kind === 'wrongPassword')
-    if (mayBeStale && !isFresh) this.#refresh(() => this.#logIn(claim, true, done))
-    else this.#decided(login, done)
-  }
-
-  #decided(login: Login, done: () => void): void {
-    if (!login.ok) {
-      this.#refuseLogin(
-        login.error.user,
-        loginErrorText(this.#mechanism, login.error),
-        login.error.kind === 'loopbackOnly',
-      )
-      return
-    }
-    const { counters, clock, config } = this.#broker
-    const user = login.value.name
-    if (this.#transport.isRelayed === true && config.loopbackUsers.includes(user)) {
-      const reason = loginErrorText(this.#mechanism, { kind: 'loopbackOnly', user })
-      this.#refuseLogin(
-        user,
-        `${reason}, not through an HTTP proxy or from a page whose origin is not in allow_origins`,
-      )
-      return
-    }
-    counters.loggedIn(this.#protocol.metricsLabel, user, clock.wallMs())
-    this.#principal = this.#transport.trustedUser === undefined ? login.value : withoutManagementTags(login.value)
-    this.#recordLogin(user, undefined)
-    done()
-  }
-
-  #refuseLogin(user: string, reason: string, isLoopbackOnly = false): void {
-    const { counters, failedLogins, clock } = this.#broker
-    this.#recordLogin(user, reason)
-    counters.loginsOf(this.#protocol.metricsLabel).failed += 1
-    const delaysClose = failedLogins.note(this.#transport.facts.peerHost, clock.nowMs())
-    this.sink.refused({ kind: 'loginRefused', mechanism: this.#mechanism, reason, delaysClose, isLoopbackOnly })
-  }
-
-  #recordLogin(user: string, problem: string | undefined): void {
-    const { peerHost, peerPort } = this.#transport.facts
-    const peer = `${peerHost}:${peerPort}`
-    this.#broker.noteLogin({ protocol: this.#protocol.name, user, peer, mechanism: this.#mechanism, problem })
-  }
-
-  #checkAccess(vhost: VhostName, isFresh: boolean, done: (session: Session) => void): void {
-    const { current: metadata } = this.#broker.metadata
-    const isAllowed = mayEnter(metadata, this.#user, vhost)
-    const exists = metadata.vhost(vhost) !== undefined
-    if (exists && isAllowed) this.#checkLimits(vhost, done)
-    else if (!isFresh) this.#refresh(() => this.#checkAccess(vhost, true, done))
-    else if (!exists) this.sink.refused({ kind: 'noSuchVhost', vhost })
-    else {
-      const disclosed = disclosure(this.#user, vhost, { kind: 'vhost' })
-      this.sink.refused({ kind: 'vhostAccessRefused', vhost, user: this.#user.name, ...disclosed })
-    }
-  }
-
-  #checkLimits(vhost: VhostName, done: (session: Session) => void): void {
-    const user = this.#user.name
-    const { uniqueId: id } = this
-    const slot = this.#broker.connectionLimiter.createSlot([
-      ...(id === undefined
-        ? []
-        : [{ what: 'connections', kind: 'client', name: JSON.stringify([vhost, id]) } as const]),
-      { what: 'connections', kind: 'vhost', name: vhost },
-      { what: 'connections', kind: 'user', name: user },
-    ])
-    this.#slot = slot
-    const decided = (full: ReachedLimit | undefined): void => {
-      if (full === undefined) this.#open(vhost, done)
-      else if (full.scope.kind === 'client') this.sink.refused({ kind: 'clientIdInUse', id: id ?? '', vhost })
-      else if (full.scope.kind === 'vhost')
-        this.sink.refused({ kind: 'vhostConnectionLimit', vhost, user, max: full.max })
-      else this.sink.refused({ kind: 'userConnectionLimit', user, max: full.max })
-    }
-    if (slot.enterIfUnlimited()) this.#open(vhost, done)
-    else this.wait((resume) => slot.enter(resume), decided)
-  }
-
   #open(vhost: VhostName, done: (session: Session) => void): void {
-    if (!this.countsTowardsLimits) this.#slot?.keepOnlyClientId() // The client has left during its login.
+    if (!this.countsTowardsLimits) this.login.slot?.keepOnlyClientId() // The client has left during its login.
     this.work.vhost = vhost
     this.account.enter(vhost)
     this.sink.output.chargeTo?.(this.account.ofVhost(vhost))
-    this.session = new OpenSession(this.#broker, this, this.#user, vhost)
+    this.session = new OpenSession(this.#broker, this, this.login.user, vhost)
     if (this.mqtt !== undefined || this.uniqueId !== undefined) this.session.holdings.take(CLIENT_ID)
     this.#transport.loggedIn?.()
     if (this.mqtt === undefined) this.announce(true)
     done(this.session)
   }
-
-  /** Runs `action` after a read barrier, and after the user's backend has answered its open questions. */
-  #refresh(action: () => void): void {
-    const permissions = this.#principal?.permissions
-    this.wait<void>(
-      (resume) =>
-        this.#broker.metadata.barrier(() => (permissions === undefined ? resume() : permissions.settle(resume))),
-      action,
-    )
-  }
-}
-
-/** A policymaker can name any user in a shovel, and must not gain an administrator's access to internal queues. */
-function withoutManagementTags(principal: Principal): Principal {
-  return { ...principal, tags: principal.tags.filter((tag) => tag === 'impersonator') }
 }

@@ -52,7 +52,7 @@ class DirectClient implements ScenarioClient {
       aborted: refused,
       returned: () => void this.#events.push('returned'),
     }
-    connection.authenticate('PLAIN', login, () =>
+    connection.login.authenticate('PLAIN', login, () =>
       connection.openSession(login.vhost, (session) => session.admitChannel((create) => this.#opened(create(1, sink)))),
     )
   }

@@ -63,7 +63,7 @@ export class ScriptedClient {
   /** Logs in with the user's name as the password, and opens a channel. */
   open(user = 'guest', vhost = '/'): this {
     const { connection } = this
-    connection.authenticate('PLAIN', { user, password: user }, () =>
+    connection.login.authenticate('PLAIN', { user, password: user }, () =>
       connection.openSession(vhost, () => this.openChannel()),
     )
     return this

@@ -57,7 +57,7 @@ export class TestChannel {
     const opened = (create: CreateChannel) => {
       client.channel = create(1, { ready: nothing, refused, aborted: refused, returned: nothing })
     }
-    connection.authenticate('PLAIN', { user, password: user }, () =>
+    connection.login.authenticate('PLAIN', { user, password: user }, () =>
       connection.openSession('/', (session) => session.admitChannel(opened)),
     )
     await cluster.quiet()

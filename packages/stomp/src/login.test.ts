@@ -34,7 +34,7 @@ test.each([
   }
   const transport = { facts, httpCredentials: { user: 'web', password: 'upgrade' } }
 
-  authenticate(client, transport, headersOf(headers), { ...DEFAULT_STOMP_CONFIG, ...config }, () => {})
+  authenticate({ login: client }, transport, headersOf(headers), { ...DEFAULT_STOMP_CONFIG, ...config }, () => {})
 
   expect(logins).toEqual([login])
 })

@@ -71,10 +71,11 @@ export function authenticate(
   const usesHttp = httpLogin && facts.isWebSocket === true
   const user = usesHttp ? httpCredentials?.user : headers.get('login')
   const password = usesHttp ? httpCredentials?.password : headers.get('passcode')
-  if (user === undefined && certificateLogin && facts.tls?.peer !== undefined) client.authenticateByCertificate(done)
+  if (user === undefined && certificateLogin && facts.tls?.peer !== undefined)
+    client.login.authenticateByCertificate(done)
   else if (defaultLogin !== undefined && (user === undefined || user === defaultLogin.user))
-    client.authenticate('PLAIN', { user: defaultLogin.user, password: password ?? defaultLogin.password }, done)
-  else if (user !== undefined) client.authenticate('PLAIN', { user, password: password ?? '' }, done)
+    client.login.authenticate('PLAIN', { user: defaultLogin.user, password: password ?? defaultLogin.password }, done)
+  else if (user !== undefined) client.login.authenticate('PLAIN', { user, password: password ?? '' }, done)
   else throw new StompError('Bad CONNECT', 'Access refused: login and passcode are required', 'authenticationFailed')
 }
 

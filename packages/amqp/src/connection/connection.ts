@@ -273,7 +273,7 @@ export class Connection implements ProtocolConnection, DrivenSink, HandshakeHost
         this.#finish('orderly')
         return
       case 'connection.update-secret':
-        this.#client.renewSecret(Buffer.from(method.newSecret).toString(), () =>
+        this.#client.login.renewSecret(Buffer.from(method.newSecret).toString(), () =>
           this.write(0, { kind: 'connection.update-secret-ok' }),
         )
         return

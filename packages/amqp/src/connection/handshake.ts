@@ -45,14 +45,14 @@ export class AmqpHandshake {
 
   begin(): void {
     const { services, clusterName } = this.#broker
-    this.#host.output.append(startFrame(services.config, clusterName, this.#client.mechanisms.join(' ')))
+    this.#host.output.append(startFrame(services.config, clusterName, this.#client.login.mechanisms.join(' ')))
   }
 
   /** Throws for a method that is out of order. */
   receive(method: Method): void {
     if (this.state === 'starting' && method.kind === 'connection.start-ok') {
       this.clientProperties = method.clientProperties
-      this.#client.authenticateSasl(method.mechanism, method.response, () => {
+      this.#client.login.authenticateSasl(method.mechanism, method.response, () => {
         this.state = 'tuning'
         const { channelMax, frameMax, heartbeatSeconds } = this.tuning
         this.#host.write(0, { kind: 'connection.tune', channelMax, frameMax, heartbeat: heartbeatSeconds })

@@ -219,7 +219,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
       return true
     }
     // As in RabbitMQ, whose clients then reconnect with a new token.
-    if (this.client.hasExpiredToken) {
+    if (this.client.login.hasExpiredToken) {
       this.#fail({
         condition: 'unauthorized-access',
         description: 'credential expired',

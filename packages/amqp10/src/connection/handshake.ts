@@ -63,7 +63,7 @@ export class Amqp10Handshake {
     if (!header.equals(expected)) this.#host.refuseHeader()
     else if (this.state === 'tuning') this.state = 'opening'
     else {
-      const mechanisms = [...client.mechanisms, ...(config.anonymousLogin === undefined ? [] : ['ANONYMOUS'])]
+      const mechanisms = [...client.login.mechanisms, ...(config.anonymousLogin === undefined ? [] : ['ANONYMOUS'])]
       frames.performative(0, Code.saslMechanisms, [symbols(mechanisms)], FRAME_SASL)
     }
   }
@@ -121,11 +121,11 @@ export class Amqp10Handshake {
       this.#host.expectHeader()
     }
     if (mechanism === 'ANONYMOUS' && config.anonymousLogin !== undefined) {
-      client.authenticate(mechanism, config.anonymousLogin, authenticated)
+      client.login.authenticate(mechanism, config.anonymousLogin, authenticated)
     } else if (response === undefined && mechanism === 'PLAIN') {
       this.#challenged = mechanism
       frames.performative(0, Code.saslChallenge, [{ type: 'binary', value: Buffer.alloc(0) }], FRAME_SASL)
-    } else client.authenticateSasl(mechanism, response ?? Buffer.alloc(0), authenticated)
+    } else client.login.authenticateSasl(mechanism, response ?? Buffer.alloc(0), authenticated)
   }
 
   #open(fields: Fields): void {

@@ -112,6 +112,6 @@ export class LinkSessions {
       this.#tokenRenewed = undefined
       done(error)
     }
-    this.#owner.client.renewSecret(token, () => this.#tokenRenewed?.(undefined))
+    this.#owner.client.login.renewSecret(token, () => this.#tokenRenewed?.(undefined))
   }
 }

@@ -232,7 +232,7 @@ export class HttpSession {
 
   async #open({ user, vhost }: HttpLogin): Promise<void> {
     checkLengths({ virtualHost: vhost })
-    this.#connection.assumeUser('PLAIN', user)
+    this.#connection.login.assumeUser('PLAIN', user)
     const session = await this.#call<Session>((done) => this.#connection.openSession(vhost, done))
     this.#session = session
     const sink = {

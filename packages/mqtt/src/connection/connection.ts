@@ -427,8 +427,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const { credentials, vhost } = chooseLogin(this.#broker, shared, facts, packet)
     const authenticated = (): void => this.#connection.openSession(vhost, (session) => this.#open(session, terms))
     this.#connection.mqtt = { clientId, vhost }
-    if (credentials === undefined) this.#connection.authenticateByCertificate(authenticated)
-    else this.#connection.authenticate('PLAIN', credentials, authenticated)
+    if (credentials === undefined) this.#connection.login.authenticateByCertificate(authenticated)
+    else this.#connection.login.authenticate('PLAIN', credentials, authenticated)
   }
 
   #open(session: Session, terms: Terms): void {

@@ -49,7 +49,9 @@ const HELLO: Protocol = {
     return {
       receive(chunk, length) {
         const [user = '', password = ''] = chunk.toString('utf8', 0, length).split(' ')
-        connection.authenticate('PLAIN', { user, password }, () => connection.openSession('/', () => send('welcome')))
+        connection.login.authenticate('PLAIN', { user, password }, () =>
+          connection.openSession('/', () => send('welcome')),
+        )
       },
       transportClosed: () => connection.release(),
     }

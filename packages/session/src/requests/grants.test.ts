@@ -326,7 +326,7 @@ describe('a recheck', () => {
     subscribeToStream(client, nothing)
     await cluster.pass(5_000)
     await cluster.commit({ kind: 'setPermissions', user: 'ann', vhost: '/', ...ALL, read: '' })
-    client.connection.reauthenticate(Buffer.from('\0ann\0ann'), nothing)
+    client.connection.login.reauthenticate(Buffer.from('\0ann\0ann'), nothing)
     expect(client.errors).toEqual([{ kind: 'accessRefused' }])
   })
 

@@ -52,7 +52,7 @@ export class Handshake {
     const { responder, client } = this.#host
     responder.begin(key, fields.u32())
     if (state === 'starting' && key === Key.peerProperties) this.#exchangeProperties(fields)
-    else if (state === 'starting' && key === Key.saslHandshake) responder.ok().strings(client.mechanisms).send()
+    else if (state === 'starting' && key === Key.saslHandshake) responder.ok().strings(client.login.mechanisms).send()
     else if (state === 'starting' && key === Key.saslAuthenticate) this.#authenticate(fields.string(), fields.bytes())
     else if (state === 'opening' && key === Key.open) this.#open(fields.string())
     else throw new ProtocolError(Code.unknownFrame, `unexpected command ${key} while the connection is ${state}`)
@@ -65,7 +65,7 @@ export class Handshake {
       host.refuse(Code.saslCannotChangeMechanism, 'the new secret is for another mechanism', 'authenticationFailed')
       return
     }
-    host.client.reauthenticate(response, (isSameUser) => {
+    host.client.login.reauthenticate(response, (isSameUser) => {
       if (isSameUser) host.responder.code(Code.ok)
       else host.refuse(Code.saslCannotChangeUsername, 'the new secret is for another user', 'authenticationFailed')
     })
@@ -82,7 +82,7 @@ export class Handshake {
 
   #authenticate(mechanism: string, response: Buffer): void {
     const { client, responder, frames } = this.#host
-    if (!client.mechanisms.includes(mechanism)) {
+    if (!client.login.mechanisms.includes(mechanism)) {
       this.#host.refuse(
         Code.saslMechanismNotSupported,
         `unsupported SASL mechanism '${mechanism}'`,
@@ -90,7 +90,7 @@ export class Handshake {
       )
       return
     }
-    client.authenticateSasl(mechanism, response, () => {
+    client.login.authenticateSasl(mechanism, response, () => {
       this.#mechanism = mechanism
       this.state = 'tuning'
       responder.code(Code.ok)

@@ -47,9 +47,9 @@ export const PROTOCOL_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/session', 'packages/auth/src/cached-permissions.ts', CACHE, {
     'uses-an-old-answer': ['USABLE_FACTOR = 1.25', 'USABLE_FACTOR = 2'],
   }),
-  ...faultsIn('permissions/session', 'packages/session/src/client-connection.ts', SESSION, {
-    'enters-any-vhost': ['mayEnter(metadata, this.#user, vhost)', 'true'],
-    'reauthenticates-without-a-recheck': ['done(true)\n        this.recheckPermissions()', 'done(true)'],
+  ...faultsIn('permissions/session', 'packages/session/src/client-login.ts', SESSION, {
+    'enters-any-vhost': ['mayEnter(metadata, this.user, vhost)', 'true'],
+    'reauthenticates-without-a-recheck': ['done(true)\n        this.#host.recheckPermissions()', 'done(true)'],
   }),
   ...faultsIn('permissions/session', 'packages/session/src/connection-timer.ts', SESSION, {
     'rechecks-nothing': ['connection.recheckPermissions()', '{}'],
