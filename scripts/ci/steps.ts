@@ -107,6 +107,12 @@ function regressionSteps(firstSeed: number): JobStep[] {
     }),
     soak(`shapes 12 ${firstSeed}`, { seconds: 60, cores: 2, when: 'always', needs: ['debian'] }),
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
+    slowTests('stored-data', 'test/cluster/stored-data.test.ts', {
+      ...WITH_NODES,
+      seconds: 150,
+      cores: 1,
+      when: 'always',
+    }),
     slowTests('upgrade', 'test/cluster/rolling-upgrade.test.ts', {
       ...WITH_NODES,
       seconds: 120,

@@ -1,10 +1,15 @@
-// What older versions have left on disk opens whole: a data directory for each format that was ever released.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// The data of every release opens whole after a full stop, and its backups are restored whole.
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { REQUIRED_FLAG_NAMES } from '@warren/model'
 import { open } from '@warren/testkit/clients'
 import { freePort, LocalNode, queueFacts, until } from '@warren/testkit/nodes'
 import {
+  FIRST_RELEASE,
+  FIXTURE_FILES,
+  FIXTURE_NODES,
+  FIXTURES,
   KEPT_ASIDE,
   KEPT_MESSAGES,
   PERSISTENT,
@@ -15,8 +20,56 @@ import {
 } from '@warren/testkit/stored-data'
 import type { GetMessage } from 'amqplib'
 import { afterEach, expect, test } from 'vitest'
+import {
+  expectCounts,
+  expectDefinitions,
+  expectMessages,
+  expectSavedMessages,
+  expectWaitingMessages,
+  startAll,
+  startFixture,
+  unpackFixture,
+} from './fixture-checks.ts'
 
-/** By the commit that wrote it; make-data.ts says how. */
+for (const fixture of FIXTURES.filter(({ file }) => existsSync(file))) {
+  test(`the cluster of ${fixture.name} opens whole`, async () => {
+    const directory = unpackFixture(fixture)
+    const raftLog = readFileSync(join(directory, 'rabbit2@localhost/raft/raft.log'))
+    expect(raftLog.includes('deleted'), 'the Raft log is not compacted, so it names a deleted user').toBe(true)
+    const cluster = await startFixture(directory, FIXTURE_NODES, FIXTURE_FILES.manifest)
+
+    if (fixture.founder !== undefined) {
+      expect(cluster.manifest.disabledFlags).not.toEqual([])
+      await expectDefinitions(cluster)
+      await expectCounts(cluster)
+      // The next start replays a log that both versions have written.
+      await Promise.all(cluster.nodes.map((each) => each.kill()))
+      await startAll(cluster.nodes)
+    }
+
+    const flags = await cluster.api('GET', ['feature-flags'])
+    const enabled = flags.filter(({ state }) => state === 'enabled').map(({ name }) => name)
+    expect(enabled).toEqual(expect.arrayContaining([...REQUIRED_FLAG_NAMES]))
+    await expectDefinitions(cluster)
+    await expectMessages(cluster)
+    await Promise.all([expectWaitingMessages(cluster), expectSavedMessages(cluster)])
+  })
+
+  if (fixture.founder !== undefined || fixture.release === FIRST_RELEASE) continue // The first release has no backups.
+
+  test(`the backup of ${fixture.name} is restored whole`, async () => {
+    const directory = unpackFixture(fixture)
+    rmSync(join(directory, 'rabbit1@localhost'), { recursive: true })
+    const cluster = await startFixture(directory, 1, FIXTURE_FILES.backupManifest)
+    await cluster.node.mustCtl('restore', join(directory, FIXTURE_FILES.backup))
+
+    await expectDefinitions(cluster)
+    await expectMessages(cluster)
+    await expectWaitingMessages(cluster)
+  })
+}
+
+/** Single nodes from before the first release, by the commit that wrote them. Their message log has format 1. */
 const STORED = ['babc4b5']
 
 let folder = ''
@@ -24,7 +77,7 @@ let node: LocalNode | undefined
 afterEach(async () => {
   await node?.kill()
   node = undefined
-  rmSync(folder, { recursive: true, force: true })
+  if (folder !== '') rmSync(folder, { recursive: true, force: true })
 })
 
 async function openStored(commit: string): Promise<LocalNode> {

@@ -1,5 +1,4 @@
-// The contents of the queues in a stored data directory, shared by the program that writes it and the test that opens
-// it.
+// The contents of the queues in babc4b5.data, which has no manifest. The recorder uses some of the same names.
 import type { Options } from 'amqplib'
 
 export interface StoredMessage {
@@ -19,30 +18,30 @@ export interface StoredQueue {
 
 export const UNICODE_VHOST = 'größe/中文'
 export const UNICODE_QUEUE = 'очередь 📬'
-export const FANOUT = 'to-several'
-export const MIRRORED = 'ha.orders'
+const FANOUT = 'to-several'
+const MIRRORED = 'ha.orders'
 /** This queue existed only on the losing side of a partition, so its messages are in `kept-aside/`. */
 export const KEPT_ASIDE = 'kept aside'
 export const KEPT_MESSAGES = 40
 /** Every third of these messages was acknowledged, starting with the first. */
-export const PUBLISHED = 300
+const PUBLISHED = 300
 /** These messages went to three queues, each of which acknowledged a different part. */
-export const SHARED = 60
-export const SHARING = [
+const SHARED = 60
+const SHARING = [
   { name: 'shared.whole', from: 0, to: SHARED },
   { name: 'shared.tail', from: 25, to: SHARED },
   { name: 'shared.none', from: SHARED, to: SHARED },
 ] as const
 /** Published through three nodes in turn, with the first 40 acknowledged, and as many again through the last node. */
-export const MIRRORED_PUBLISHED = 90
-export const MIRRORED_ACKNOWLEDGED = 40
-export const LARGE_BODIES = [300_000, 1_500_000] as const
+const MIRRORED_PUBLISHED = 90
+const MIRRORED_ACKNOWLEDGED = 40
+const LARGE_BODIES = [300_000, 1_500_000] as const
 
 export function textOf(queue: string, number: number): Buffer {
   return Buffer.from(`${queue} ${number}`)
 }
 
-export function largeBody(bytes: number): Buffer {
+function largeBody(bytes: number): Buffer {
   return Buffer.alloc(bytes, `${bytes} octets, and again: `)
 }
 
