@@ -218,6 +218,7 @@ export class Api {
         this.#rates.of(key, counters, query, isPartial),
       log: this.#log,
       caller,
+      isConsole: request.headers[CONSOLE_HEADER] !== undefined,
       restrictions: this.#options.restrictions,
       parameters,
       vhost,

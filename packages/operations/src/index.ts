@@ -1,5 +1,5 @@
 export { countersListedAs } from '@warren/broker'
-export { NO_VHOST, SHOVEL } from '@warren/shovel'
+export { hidePasswords, NO_VHOST, restorePasswords, SHOVEL, STORED } from '@warren/shovel'
 export * from './actions.ts'
 export { definitionParts, definitionsTarget } from './backup/backup-definitions.ts'
 export { type BackupFilters, catalogOf, selectionOf } from './backup/backup-selection.ts'

@@ -18,6 +18,7 @@ export {
   type StaticShovel,
   shovelFaults,
 } from './parameters/shovel-parameter.ts'
+export { hidePasswords, restorePasswords, STORED } from './parameters/stored-passwords.ts'
 export type { ShovelStatus } from './shovels/shovel.ts'
 export type { StaticProgress } from './shovels/shovel-progress.ts'
 export type { CarriedReport } from './shovels/shovels.ts'

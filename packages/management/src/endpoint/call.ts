@@ -16,6 +16,8 @@ export interface Call {
   holdResponse(bytes: number): boolean
   readonly log: Log
   readonly caller: Caller
+  /** The console never receives a stored password, and sends a placeholder to keep one. */
+  readonly isConsole: boolean
   readonly restrictions: Restrictions
   /** The decoded path parameters. */
   readonly parameters: Readonly<Record<string, string>>

@@ -16,6 +16,7 @@ import {
   listPermissions,
   listTopicPermissions,
   listUsers,
+  STORED,
   setPermissions,
   setTopicPermissions,
   updateUser,
@@ -122,29 +123,34 @@ async function lastLogins(call: Call): Promise<(user: UserRecord) => LastLogin> 
   return ({ name }) => ({ last_login: last.get(name) ?? null })
 }
 
+function userJson({ app, isConsole }: Call, user: UserRecord): ReturnType<typeof userDefinition> {
+  const shown = userDefinition(app.metadata, user)
+  return isConsole && shown.password_hash !== '' ? { ...shown, password_hash: STORED } : shown
+}
+
 async function usersJson(call: Call): Promise<Items> {
   const loginOf = await lastLogins(call)
   const users = (await perform(call, listUsers, {})).sort((one, other) => (one.name < other.name ? -1 : 1))
-  return users.map((user) => ({ ...userDefinition(call.app.metadata, user), ...loginOf(user) }))
+  return users.map((user) => ({ ...userJson(call, user), ...loginOf(user) }))
 }
 
 async function showUser(call: Call): Promise<Reply> {
   const user = userOf(call)
-  return json({ ...userDefinition(call.app.metadata, user), ...(await lastLogins(call))(user) })
+  return json({ ...userJson(call, user), ...(await lastLogins(call))(user) })
 }
 
 function usersWithoutPermissions(call: Call): Items {
   const { metadata } = call.app
   const known = new Set([...metadata.permissions()].map(({ user }) => user))
-  return [...metadata.users()]
-    .filter(({ name }) => !known.has(name))
-    .map((user) => userDefinition(call.app.metadata, user))
+  return [...metadata.users()].filter(({ name }) => !known.has(name)).map((user) => userJson(call, user))
 }
 
 async function putUser(call: Call, body: JsonObject): Promise<Reply> {
   const name = unprotected(call, parameter(call, 'user') as UserName) // Checked by the metadata.
   if (body['tags'] === undefined) throw badRequest('tags_not_present')
-  const user = { name, tags: [...new Set(tagList(body['tags']))], ...credentialsOf(body) }
+  const keepsPassword = call.isConsole && body['password_hash'] === STORED
+  const credentials = keepsPassword ? { passwordHash: userOf(call).passwordHash } : credentialsOf(body)
+  const user = { name, tags: [...new Set(tagList(body['tags']))], ...credentials }
   if (call.app.metadata.user(name) === undefined) {
     await perform(call, addUser, user)
     return CREATED

@@ -2,6 +2,7 @@
 
 import { ITEM_US, ok, stringifyJson } from '@warren/kernel'
 import { type DomainError, domainErrorText, EVENT_EXCHANGE, type Json, LOG_EXCHANGE } from '@warren/model'
+import { hidePasswords } from '@warren/shovel'
 import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction } from '../registry/action.ts'
@@ -188,7 +189,8 @@ function sortedKeys(value: Json): Json {
 
 /** Shows no more of a password or its hash than that it may differ from the one in `other`. */
 function withoutPassword(item: JsonObject, other: JsonObject | undefined): JsonObject {
-  const { password_hash: hash, password, ...rest } = item
+  const { password_hash: hash, password, ...fields } = item
+  const rest = fields['value'] === undefined ? fields : { ...fields, value: hidePasswords(fields['value']) }
   if (other === undefined || (hash === undefined && password === undefined)) return rest
   return other['password_hash'] === hash ? rest : { ...rest, password: 'another one' }
 }

@@ -122,6 +122,11 @@ export function shownAddress(text: string): string {
   return parsed.ok ? parsed.value.shown : maskedAddress(text)
 }
 
+/** Whether the password cannot be told from the rest of the address. */
+export function hasAmbiguousPassword(text: string): boolean {
+  return AMBIGUOUS_PASSWORD.test(text.replace(/^[^:]*:(?:\/\/)?/, ''))
+}
+
 /** Keeps only the scheme and the text between the last `@` and the options. `marker` replaces the credentials. */
 function maskedAddress(text: string, marker = ''): string {
   const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(text)?.[0] ?? ''

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { ctlWords, curlLine, hasCredentials, shellLine, shownJson } from './shell.ts'
+import { ctlWords, curlLine, hasCredentials, shellLine } from './shell.ts'
 
 test('quotes in a name are escaped for the shell', () => {
   expect(shellLine(['ctl', 'delete_queue', "it's $HOME; rm"])).toBe(`ctl delete_queue 'it'\\''s $HOME; rm'`)
@@ -34,31 +34,19 @@ test('a name that starts with a dash is not read as an option', () => {
   ).toBe('change_queue --vhost=-v --name=-n --forget -- --help')
 })
 
-test('the password in a URI is masked for display', () => {
-  expect(shownJson({ 'src-uri': ['amqp://mover:secret@old-1/shop', 'amqp://old-2'] })).toBe(
-    '{"src-uri":["amqp://mover:...@old-1/shop","amqp://old-2"]}',
-  )
-})
-
 test.each([
   ['amqp:u:secret@h', 'amqp:u:...@h'],
   ['AMQP://u@home:secret@h/a', 'AMQP://u@home:...@h/a'],
   ['amqps://h?password=secret&heartbeat=5', 'amqps://h?password=...&heartbeat=5'],
-])('%s is displayed as %s', (uri, shown) => {
-  expect(shownJson(uri)).toBe(JSON.stringify(shown))
-})
-
-test.each([
   ['amqps://h?password=p@secret', 'amqps://h?password=...'],
   ['amqps://u:p@h?password=secret', 'amqps://u:...@h?password=...'],
   ['amqp://u:p@"secret@h:5672/team%40shop', 'amqp://u:...@h:5672/team%40shop'],
   ['amqp://h/team@shop', 'amqp://h/team@shop'],
   ['amqp://[::1]:5672/shop', 'amqp://[::1]:5672/shop'],
-])('only the passwords of %s are replaced, for display and in a command', (uri, shown) => {
+])('only the passwords of %s are replaced in a command', (uri, shown) => {
   const expected = JSON.stringify({ uri: shown })
   const line = shellLine([JSON.stringify({ uri })])
 
-  expect(shownJson({ uri })).toBe(expected)
   expect(line.replace(/'"\$\{URI_PASSWORD_\d:\?\}"'/g, '...')).toBe(`'${expected}'`)
 })
 
@@ -71,10 +59,10 @@ test.each([
   `amqp://u:'p"#secret@h`,
   'amqp://u:p@h?password=p@secret',
   'amqp://h:5672/team@shop',
-])('the ambiguous URI %s is replaced as a whole, for display and in a command', (uri) => {
+  '%STORED%-URI-2',
+])('the ambiguous URI %s is replaced as a whole in a command', (uri) => {
   const value = { uri, other: 'amqp://u:secret@b' }
 
-  expect(shownJson(value)).toBe('{"uri":"amqp://...","other":"amqp://u:...@b"}')
   expect(shellLine([JSON.stringify(value)])).toBe(
     `'{"uri":"'"\${URI_1:?}"'","other":"amqp://u:'"\${URI_PASSWORD_2:?}"'@b"}'`,
   )

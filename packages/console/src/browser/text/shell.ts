@@ -16,9 +16,9 @@ const CHARACTER = /(?:[^"\\]|\\.)/.source
 const TO_FIRST_COLON = `(?:(?!:)${CHARACTER})*:`
 /**
  * A URI in which a colon is followed by `/`, `?` or `#` and then by `@` is hidden as a whole. The end of its password is
- * unknown, because `u:p@ss/word@h` has the same form as `u:p@h/team@shop`. The only capture group is the scheme.
+ * unknown, because `u:p@ss/word@h` has the same form as `u:p@h/team@shop`. The node sends a placeholder for it.
  */
-const AMBIGUOUS_URI = `(amqps?):${TO_FIRST_COLON}(?:(?![/?#])${CHARACTER})*[/?#]${CHARACTER}*@${CHARACTER}*`
+const AMBIGUOUS_URI = `(amqps?:${TO_FIRST_COLON}(?:(?![/?#])${CHARACTER})*[/?#]${CHARACTER}*@${CHARACTER}*|%STORED%-URI-\\d+)`
 const USER_PASSWORD = `(?<=amqps?:${TO_FIRST_COLON})${CHARACTER}*(?=@)`
 const TLS_KEY_PASSWORD = /(?<=amqps:\/\/[^"]*[?&]password=)(?:[^&"\\]|\\.)+/.source
 /** The secret part of an AMQP URI inside JSON text. */
@@ -44,9 +44,9 @@ function optionWords(name: string, value: CtlOptions[string]): readonly string[]
  */
 export function shellLine(words: readonly string[]): string {
   let variables = 0
-  const variable = (_: string, scheme: string | undefined): string => {
+  const variable = (_: string, wholeUri: string | undefined): string => {
     variables += 1
-    return `'"\${${scheme === undefined ? 'URI_PASSWORD' : 'URI'}_${variables}:?}"'`
+    return `'"\${${wholeUri === undefined ? 'URI_PASSWORD' : 'URI'}_${variables}:?}"'`
   }
   const quote = (word: string): string => {
     const quoted = `'${word.replaceAll("'", `'\\''`)}'`
@@ -64,10 +64,4 @@ export function curlLine({ method, path, body }: ApiRequest, { base, user }: { b
 /** A request that sets a user's password gets no curl line, because curl cannot prompt for a part of the body. */
 export function hasCredentials({ body }: ApiRequest): boolean {
   return 'password' in Object(body) || 'password_hash' in Object(body)
-}
-
-/** JSON for display, with the passwords in AMQP URIs masked. */
-export function shownJson(value: unknown): string {
-  const mask = (_: string, scheme: string | undefined): string => (scheme === undefined ? '...' : `${scheme}://...`)
-  return exactText(value).replace(URI_SECRET, mask)
 }

@@ -8,6 +8,7 @@ import {
   clearLimits,
   clearOperatorPolicy,
   clearParameter,
+  hidePasswords,
   LISTED_COMPONENTS,
   type LimitOwner,
   limitsOf,
@@ -19,6 +20,7 @@ import {
   OPERATOR_POLICY,
   operatorPolicyDefinition,
   parameterDefinition,
+  restorePasswords,
   setGlobalParameter,
   setLimits,
   setOperatorPolicy,
@@ -62,11 +64,15 @@ export const PARAMETER_ROUTES: Resources = {
   '/parameters/:component/:vhost': PARAMETERS,
   '/parameters/:component/:vhost/:name': {
     GET: adapterEndpoint(listParameters, showParameter, { summary: 'Get a runtime parameter' }),
-    PUT: actionEndpoint(setParameter, (call, { value = null }) => ({ ...parameterKey(call), value }), {
-      body: VALUE_BODY,
-      exists: (call) => findParameter(call) !== undefined,
-      refused: (error) => (error.kind === 'rejected' ? escapedRefusal(error) : undefined),
-    }),
+    PUT: actionEndpoint(
+      setParameter,
+      (call, { value = null }) => ({ ...parameterKey(call), value: withPasswords(call, value) }),
+      {
+        body: VALUE_BODY,
+        exists: (call) => findParameter(call) !== undefined,
+        refused: (error) => (error.kind === 'rejected' ? escapedRefusal(error) : undefined),
+      },
+    ),
     DELETE: adapterEndpoint(clearParameter, deleteParameter),
   },
   // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
@@ -151,7 +157,16 @@ function parametersOf(call: Call, stored: readonly ParameterRecord[]): readonly 
   const policies = vhostsOf(call).flatMap((vhost) => [...call.app.metadata.operatorPolicies(vhost)])
   const operators = policies.map(operatorPolicyDefinition)
   const component = call.parameters['component']
-  return [...limits, ...operators].filter((one) => component === undefined || one['component'] === component)
+  const all = [...limits, ...operators].filter((one) => component === undefined || one['component'] === component)
+  return call.isConsole ? all.map((one) => ({ ...one, value: hidePasswords(one['value'] ?? null) })) : all
+}
+
+function withPasswords(call: Call, value: Json): Json {
+  if (!call.isConsole) return value
+  const stored = call.app.metadata.parameter({ ...parameterKey(call), vhost: call.vhost })
+  const restored = restorePasswords(value, stored && (parseTrustedJson(stored.value) as Json))
+  if (restored.ok) return restored.value
+  throw badRequest(restored.error.text).explained(restored.error)
 }
 
 function findParameter(call: Call): JsonObject | undefined {

@@ -26,7 +26,7 @@ import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
-import { ctlWords, shownJson } from '../../text/shell.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
 import { ACK_MODE, fromText, linkTimeMs, type Parameter, type Shovel, toText, withNumericCount } from './shovel.ts'
 
@@ -109,7 +109,7 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
             </Section>
             {parameter === undefined ? null : (
               <Section title="Parameters">
-                <Arguments table={withoutPasswords(parameter)} />
+                <Arguments table={parameter.value} />
               </Section>
             )}
           </div>
@@ -118,11 +118,6 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
       {openForm() === 'change' && parameter !== undefined ? <ShovelForm shovel={parameter} /> : null}
     </>
   )
-}
-
-/** Masks the passwords in URIs for display. */
-function withoutPasswords({ value }: Parameter): Parameter['value'] {
-  return JSON.parse(shownJson(value)) as Parameter['value']
 }
 
 function ShovelProblem({ shovel }: { readonly shovel: Shovel }): JSX.Element | null {

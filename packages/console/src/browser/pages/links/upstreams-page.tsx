@@ -14,7 +14,7 @@ import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
-import { ctlWords, shownJson } from '../../text/shell.ts'
+import { ctlWords } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
 import { ACK_MODE, type Parameter } from './shovel.ts'
 
@@ -27,8 +27,8 @@ const ALL: readonly Column<Parameter>[] = [
     id: 'value',
     title: 'Definition',
     isMain: true,
-    cell: ({ value }) => <Arguments table={JSON.parse(shownJson(value)) as Parameter['value']} />,
-    text: ({ value }) => shownJson(value),
+    cell: ({ value }) => <Arguments table={value} />,
+    text: ({ value }) => exactText(value),
   },
   {
     id: 'delete',
