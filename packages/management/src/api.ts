@@ -6,6 +6,7 @@ import type { Log, VhostName } from '@warren/kernel'
 import { domainErrorProblems } from '@warren/model'
 import { type AppControl, type Intent, type NodeControl, nextSlice } from '@warren/operations'
 import findMyWay from 'find-my-way'
+import { ACCESS_HEADER, accessDigest } from './access/access-digest.ts'
 import { authenticate, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
 import { CookieCipher } from './access/cookie-cipher.ts'
 import { requirePasswordsEnabled, requireRouteEnabled } from './access/restrictions.ts'
@@ -68,6 +69,8 @@ export class Api {
 
   /** The authenticated user of each request, for the audit log. */
   readonly #users = new WeakMap<IncomingMessage, string>()
+  /** For the requests of the console. */
+  readonly #accessDigests = new WeakMap<IncomingMessage, string>()
   /** The reference page and the OpenAPI document by path, generated on the first request. */
   readonly #references = new Map<string, Reply>()
 
@@ -108,6 +111,8 @@ export class Api {
 
   async #send(reply: Reply, request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.headers[CONSOLE_HEADER] !== undefined) response.setHeader(CONSOLE_HEADER, siteVersion())
+    const access = this.#accessDigests.get(request)
+    if (access !== undefined) response.setHeader(ACCESS_HEADER, access)
     const allow = reply.kind === 'empty' ? reply.headers?.['allow'] : undefined
     for (const [name, value] of Object.entries(corsHeaders(request, this.#options.cors, allow)))
       response.setHeader(name, value)
@@ -193,6 +198,8 @@ export class Api {
     if (signedIn === undefined && !hasToken) requirePasswordsEnabled(this.#options.restrictions)
     const caller = signedIn ?? (await authenticate(app, request, auth === null ? undefined : splitCredentials(auth)))
     this.#users.set(request, caller.user.name)
+    const isConsole = request.headers[CONSOLE_HEADER] !== undefined
+    if (isConsole) this.#accessDigests.set(request, accessDigest(app.metadata, caller))
     requireTag(caller, 'management')
     // The read barrier makes every node reflect all changes that were committed before the request.
     await app.barrier()
@@ -218,7 +225,7 @@ export class Api {
         this.#rates.of(key, counters, query, isPartial),
       log: this.#log,
       caller,
-      isConsole: request.headers[CONSOLE_HEADER] !== undefined,
+      isConsole,
       restrictions: this.#options.restrictions,
       parameters,
       vhost,

@@ -8,7 +8,11 @@ import { exchangeName, VHOST } from '../registry/fields.ts'
 
 type Granted = Readonly<Record<Access, boolean>>
 /** `look` is the former name of `has_access`. */
-export type VhostPermissions = { readonly vhost: string } & Readonly<Record<Access | 'has_access' | 'look', boolean>>
+export type VhostPermissions = {
+  readonly vhost: string
+  /** Null if the user has no permissions in the vhost, or an authentication backend decides. */
+  readonly patterns: Readonly<Record<Access, string>> | null
+} & Readonly<Record<Access | 'has_access' | 'look', boolean>>
 /** `publish` is whether the user can publish a message to the queue or exchange. */
 export type Permissions = Readonly<Record<Access | 'publish', boolean>>
 
@@ -24,13 +28,16 @@ export const listOwnPermissions = defineAction({
   run({ app: { metadata }, user }) {
     const { principal, isMonitor, seesVhost } = present(user)
     const all = Array.from(metadata.vhosts(), ({ name: vhost }): VhostPermissions => {
+      const record = principal.permissions === undefined ? metadata.permission(principal.name, vhost) : undefined
+      const patterns =
+        record === undefined ? null : { configure: record.configure, write: record.write, read: record.read }
       // An authentication backend decides per name, so it may allow any.
       const permissions = granted((access) =>
         principal.permissions === undefined
-          ? !NO_NAME.has(metadata.permission(principal.name, vhost)?.[access] ?? '')
+          ? !NO_NAME.has(patterns?.[access] ?? '')
           : mayEnter(metadata, principal, vhost),
       )
-      return { vhost, has_access: seesVhost(vhost), look: seesVhost(vhost), ...permissions }
+      return { vhost, has_access: seesVhost(vhost), look: seesVhost(vhost), patterns, ...permissions }
     })
     return ok(all.filter(({ has_access }) => has_access || isMonitor))
   },

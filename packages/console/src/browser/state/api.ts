@@ -41,10 +41,25 @@ const OWN_NAME = 'x-warren-console'
 const OWN_HEADER = { [OWN_NAME]: '1' }
 const TIMEOUT_MS = 60_000
 const onSignedOut = new Set<() => void>()
+const onAccessChanged = new Set<() => void>()
+/** Changes with the user, their tags and their permissions. */
+let accessDigest: string | undefined
 
 /** Registers a callback for requests that fail because there is no valid session. */
 export function whenSignedOut(callback: () => void): void {
   onSignedOut.add(callback)
+}
+
+/** Registers a callback for a change of the user, their tags or their permissions, also by another tab or user. */
+export function whenAccessChanged(callback: () => void): void {
+  onAccessChanged.add(callback)
+}
+
+function noticeAccess(digest: string | null): void {
+  if (digest === null) return
+  const hasChanged = accessDigest !== undefined && digest !== accessDigest
+  accessDigest = digest
+  if (hasChanged) for (const callback of onAccessChanged) callback()
 }
 
 /** Builds a path such as `api/queues/%2F/tasks`. It is relative, because the console may be served under a prefix. */
@@ -76,6 +91,7 @@ export async function callApi<Value>(path: string, options: RequestOptions = {})
     ...(body === undefined ? {} : { body: body instanceof Blob ? body : exactText(body) }),
   }).catch(failed)
   noticeVersion(response.headers.get(OWN_NAME))
+  noticeAccess(response.headers.get('x-warren-access'))
   // Only the body of a 401 response distinguishes a missing permission from the end of the session.
   const text = await response.text().catch(failed)
   if (!response.ok) throw refusal(response.status, text)

@@ -2,10 +2,10 @@
 import { signal } from '@preact/signals'
 import type { Permissions, VhostPermissions } from '@warren/operations/types'
 import { useEffect } from 'preact/hooks'
-import { apiPath } from './api.ts'
+import { apiPath, whenAccessChanged } from './api.ts'
 import { vhosts } from './cluster.ts'
-import { useLive } from './live.ts'
-import { isMonitor } from './session.ts'
+import { refreshAll, useLive } from './live.ts'
+import { isMonitor, startOver } from './session.ts'
 
 const NONE: Permissions = { configure: false, write: false, read: false, publish: false }
 
@@ -20,13 +20,30 @@ export function usePermissions(what: 'queues' | 'exchanges', vhost: string, name
 
 export type Access = 'configure' | 'write' | 'read'
 
-/** Undefined while loading, in which case all actions are offered. */
+/** Undefined while loading. */
 const vhostPermissions = signal<readonly VhostPermissions[] | undefined>(undefined)
+
+whenAccessChanged(refreshAll)
+
+/** Permissions in a further vhost make nothing on the page foreign, so they do not cost the user a half-filled form. */
+function hasLostAccess(before: readonly VhostPermissions[], after: readonly VhostPermissions[]): boolean {
+  const current = new Map(after.map((permissions) => [permissions.vhost, permissions]))
+  return before.some(({ vhost, has_access: hadAccess, patterns }) => {
+    const now = current.get(vhost)
+    // A monitoring user's list has every vhost, so this one was deleted.
+    if (now === undefined) return !isMonitor.value
+    return (
+      (hadAccess && !now.has_access) || (patterns !== null && JSON.stringify(patterns) !== JSON.stringify(now.patterns))
+    )
+  })
+}
 
 /** Loads the permissions for all vhosts. Only the frame calls it. Returns undefined while loading. */
 export function useVhostPermissions(): readonly VhostPermissions[] | undefined {
   const { value } = useLive<readonly VhostPermissions[]>('api/whoami/permissions', false)
   useEffect(() => {
+    if (value === undefined) return
+    if (hasLostAccess(vhostPermissions.peek() ?? [], value)) startOver()
     vhostPermissions.value = value
   }, [value])
   return value
@@ -44,11 +61,8 @@ export function mayLackVhosts(): boolean | undefined {
   return vhostPermissions.value?.some((permissions) => !permissions.has_access)
 }
 
-/** Whether the user has `access` to some names in `vhost`, or in any vhost if it is omitted. */
+/** Whether the user has `access` to some names in `vhost`, or in any vhost if it is omitted. False while loading. */
 export function mayAccess(access: Access, vhost?: string): boolean {
-  const { value: known } = vhostPermissions
-  return (
-    known === undefined ||
-    known.some((permissions) => permissions[access] && (vhost ?? permissions.vhost) === permissions.vhost)
-  )
+  const known = vhostPermissions.value ?? []
+  return known.some((permissions) => permissions[access] && (vhost ?? permissions.vhost) === permissions.vhost)
 }

@@ -1,6 +1,6 @@
 /** The signed-in user and their tags. The API enforces access; the console only hides what would be refused. */
 import { computed, signal } from '@preact/signals'
-import { callApi, whenSignedOut } from './api.ts'
+import { callApi, whenAccessChanged, whenSignedOut } from './api.ts'
 
 export interface User {
   readonly name: string
@@ -17,20 +17,46 @@ export const isAdministrator = computed(() => has('administrator'))
 export const isMonitor = computed(() => has('administrator', 'monitoring'))
 export const isPolicymaker = computed(() => has('administrator', 'policymaker'))
 
-whenSignedOut(() => {
+function endSession(): void {
   if (user.value === null) user.value = undefined
   else if (user.value !== undefined) isOver.value = true
-})
+}
+
+whenSignedOut(endSession)
+
+// A failure needs no handling: the page's own requests report a node that is not responding.
+whenAccessChanged(() => void restoreSession().catch(() => undefined))
+
+/** The user for whom this page has loaded data, also after they have signed out. */
+let loadedFor: string | undefined
+
+/** Discards everything that the page has loaded or that was typed into it, wherever it is held. */
+export function startOver(): void {
+  user.value = null
+  location.reload()
+}
+
+function continueAs(next: User): void {
+  const identity = JSON.stringify([next.name, next.tags])
+  if (identity !== (loadedFor ?? identity)) {
+    startOver()
+    return
+  }
+  loadedFor = identity
+  user.value = next
+  isOver.value = false
+}
 
 /** Restores an existing session. Rejects with ApiError if the node does not respond. */
 export async function restoreSession(): Promise<void> {
-  user.value = (await callApi<User | null>('api/session')) ?? undefined
+  const found = await callApi<User | null>('api/session')
+  if (found === null) endSession()
+  else continueAs(found)
 }
 
 /** Rejects with ApiError. */
 export async function signIn(username: string, password: string): Promise<void> {
-  user.value = await callApi<User>('api/session', { method: 'POST', body: { username, password } })
-  isOver.value = false
+  continueAs(await callApi<User>('api/session', { method: 'POST', body: { username, password } }))
 }
 
 /** An OAuth 2 identity provider. */
