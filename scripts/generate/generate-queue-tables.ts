@@ -1,6 +1,6 @@
 /** Copies the queue settings to the console and the columns of `list_queues` to ctl. Neither loads the node's code. */
 import { QUEUE_COLUMNS } from '../../packages/control/src/lists/list-queues.ts'
-import { ALL_SETTINGS, isApplied, type Setting } from '../../packages/model/src/index.ts'
+import { ALL_SETTINGS, isApplied, OPERATOR_POLICY_KEYS, type Setting } from '../../packages/model/src/index.ts'
 import { writeGenerated } from './write-generated.ts'
 
 /** One item per line, so that changes to different items do not conflict. */
@@ -18,7 +18,10 @@ const ofStreams = ALL_SETTINGS.filter(
   (setting) => !ofQueues.includes(setting) || setting.form?.streamHelp !== undefined,
 )
 
-const queueFields = ofQueues.flatMap((setting) => formField(setting, setting.argument))
+const queueFields = ofQueues.flatMap((setting) => {
+  const types = (['classic', 'quorum'] as const).filter((type) => isApplied(setting[type]))
+  return formField(setting, setting.argument).map((field) => (types.length === 1 ? { ...field, types } : field))
+})
 const streamFields = ofStreams.flatMap((setting) => formField(setting, setting.argument, setting.form?.streamHelp))
 const policyFields = ALL_SETTINGS.flatMap((setting) => formField(setting, setting.policy?.key))
 const labels = ALL_SETTINGS.map(({ argument, label }) => [argument, label ?? null])
@@ -34,6 +37,8 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = ${listOf(queueFields)}
 export const STREAM_ARGUMENTS: readonly KnownArgument[] = ${listOf(streamFields)}
 
 export const QUEUE_POLICY_KEYS: readonly KnownArgument[] = ${listOf(policyFields)}
+
+export const OPERATOR_POLICY_KEYS: readonly string[] = ${listOf(OPERATOR_POLICY_KEYS)}
 
 export const ARGUMENT_LABELS: readonly (readonly [string, string | null])[] = ${listOf(labels)}
 `,

@@ -46,12 +46,13 @@ function Console(): JSX.Element {
 }
 
 function Page(): JSX.Element {
-  const { path } = address.value
+  const { path, query } = address.value
   const { title, content } = pageAt(path)
   useSignalEffect(() => {
     document.title = tabTitle(title)
   })
-  const key = path.join('/')
+  // Each object gets a new page. A policy and an operator policy may have the same path.
+  const key = JSON.stringify([path, query['kind']])
   useEffect(() => {
     document.title = tabTitle(title)
     // Screen reader and keyboard users start at the content of the new page.

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { closeForm, Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { closeForm, Form, FormLink, FormSlot, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { VhostField } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -20,6 +20,7 @@ import type { Permission } from '../../state/api-types.ts'
 import { vhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { usePreview } from '../../state/preview.ts'
+import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
@@ -109,12 +110,14 @@ export function UsersPage(): JSX.Element {
             <a class="button" href={hashOf(['permissions'])}>
               All permissions
             </a>
-            <FormLink form="add">Add a user</FormLink>
+            {isAdministrator.value ? <FormLink form="add">Add a user</FormLink> : null}
           </>
         }
         empty={<p>There are no users.</p>}
       />
-      {openForm() === 'add' ? <UserForm user={undefined} /> : null}
+      <FormSlot form="add" isAllowed={isAdministrator.value}>
+        <UserForm user={undefined} />
+      </FormSlot>
     </>
   )
 }
@@ -123,7 +126,6 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
   const { value: user, error } = useLive<UserRecord>(apiPath('users', name))
   const permissions = useLive<readonly Permission[]>(apiPath('users', name, 'permissions')).value
   const topics = useLive<readonly TopicPermission[]>(apiPath('users', name, 'topic-permissions')).value
-  const form = openForm()
   return (
     <>
       <PageHead
@@ -179,9 +181,15 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
           <Section title="Limits">
             <Limits kind="user" name={name} />
           </Section>
-          {form === 'change' ? <UserForm user={user} /> : null}
-          {form === 'permit' ? <PermissionForm user={name} permissions={permissions} /> : null}
-          {form === 'topic' ? <TopicForm user={name} /> : null}
+          <FormSlot form="change" isAllowed={isAdministrator.value}>
+            <UserForm user={user} />
+          </FormSlot>
+          <FormSlot form="permit" isAllowed={isAdministrator.value}>
+            <PermissionForm user={name} permissions={permissions} />
+          </FormSlot>
+          <FormSlot form="topic" isAllowed={isAdministrator.value}>
+            {topics === undefined ? null : <TopicForm user={name} permissions={topics} />}
+          </FormSlot>
         </>
       )}
     </>

@@ -7,7 +7,7 @@ import { Count, PerSecond } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { GapNote } from '../../parts/gaps.tsx'
 import { type Column, countColumn, rateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -100,7 +100,9 @@ export function VhostsPage(): JSX.Element {
         }
         empty={<p>You have no access to any virtual host. Ask an administrator for permissions.</p>}
       />
-      {openForm() === 'add' && isAdministrator.value ? <VhostForm vhost={undefined} /> : null}
+      <FormSlot form="add" isAllowed={isAdministrator.value}>
+        <VhostForm vhost={undefined} />
+      </FormSlot>
     </>
   )
 }
@@ -231,7 +233,9 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
               />
             </Section>
           </div>
-          {openForm() === 'change' ? <VhostForm vhost={vhost} /> : null}
+          <FormSlot form="change" isAllowed={isAdministrator.value}>
+            <VhostForm vhost={vhost} />
+          </FormSlot>
         </>
       )}
     </>

@@ -5,8 +5,9 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
 import { Section } from '../../parts/facts.tsx'
+import { useDraft } from '../../parts/form/draft.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, Panel } from '../../parts/form/form.tsx'
 import { type Column, numberColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
 import { Name, ObjectLink, QueueLink, State, Tag } from '../../parts/name.tsx'
@@ -31,7 +32,7 @@ import { NodeTable } from './nodes.tsx'
 import { StandbySite } from './standby-site.tsx'
 
 function NameForm(): JSX.Element {
-  const [name, setName] = useState(clusterName.value)
+  const [name, setName] = useDraft('cluster', clusterName.value)
   return (
     <Panel title="Cluster name">
       <Form
@@ -81,7 +82,7 @@ function RebalanceForm(): JSX.Element {
 }
 
 function ColourForm(): JSX.Element {
-  const [colour, setColour] = useState<Colour | ''>(clusterColour.value ?? '')
+  const [colour, setColour] = useDraft<Colour | ''>('cluster', clusterColour.value ?? '')
   const path = 'api/global-parameters/console_colour'
   return (
     <Panel title="Header colour">
@@ -139,9 +140,15 @@ export function ClusterPage(): JSX.Element {
       <Section title="Resources">
         <NodeTable />
       </Section>
-      {openForm() === 'colour' && isAdministrator.value ? <ColourForm /> : null}
-      {openForm() === 'rebalance' && isAdministrator.value ? <RebalanceForm /> : null}
-      {openForm() === 'name' && isAdministrator.value ? <NameForm /> : null}
+      <FormSlot form="colour" isAllowed={isAdministrator.value}>
+        <ColourForm />
+      </FormSlot>
+      <FormSlot form="rebalance" isAllowed={isAdministrator.value}>
+        <RebalanceForm />
+      </FormSlot>
+      <FormSlot form="name" isAllowed={isAdministrator.value}>
+        <NameForm />
+      </FormSlot>
     </>
   )
 }

@@ -8,9 +8,9 @@ import { historyQuery, NACKS, RangeChoice, rangeOf, rateSeries } from '../../par
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
+import { type ArgumentRow, argumentTable, rowsAcceptedBy } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, openForm, Panel } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameInVhostColumn, rateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -87,7 +87,9 @@ export function ExchangesPage(): JSX.Element {
         }
         empty={<p>No exchanges.</p>}
       />
-      {openForm() === 'add' ? <ExchangeForm /> : null}
+      <FormSlot form="add" isAllowed={mayAccess('configure', address.value.query['vhost'])}>
+        <ExchangeForm />
+      </FormSlot>
     </>
   )
 }
@@ -153,7 +155,7 @@ function ExchangeForm(): JSX.Element {
           values={TYPES}
           onChange={(chosen) => {
             setType(chosen)
-            setRows(withNeeded(rows, chosen))
+            setRows(withNeeded(rowsAcceptedBy(rows, EXCHANGE_ARGUMENTS, chosen), chosen))
           }}
         />
         <CheckField
@@ -177,7 +179,7 @@ function ExchangeForm(): JSX.Element {
           value={isInternal}
           onChange={setInternal}
         />
-        <ArgumentEditor legend="Arguments" known={EXCHANGE_ARGUMENTS} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Arguments" known={EXCHANGE_ARGUMENTS} type={type} rows={rows} onChange={setRows} />
       </Form>
     </Panel>
   )
@@ -351,7 +353,9 @@ function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.
       {openForm() === 'publish' && mayPublish ? (
         <PublishForm vhost={vhost} exchange={name} type={exchange.type} routingKey="" />
       ) : null}
-      {openForm() === 'bind' && mayBind ? <BindForm vhost={vhost} from={name} /> : null}
+      <FormSlot form="bind" isAllowed={mayBind}>
+        <BindForm vhost={vhost} from={name} />
+      </FormSlot>
     </>
   )
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { endText, linkTimeMs, withNumericCount } from './shovel.ts'
 
 test('a shovel endpoint is described by its queue or exchange and its location', () => {
-  expect(endText('amqp://', 'orders', undefined)).toBe('orders, this cluster')
+  expect(endText('amqp://', 'orders', undefined)).toBe('orders, vhost /')
   expect(endText('amqp:///a%2Fb', 'orders', undefined)).toBe('orders, vhost a/b')
   expect(endText('amqp://mover@old-1/shop', undefined, 'events')).toBe('exchange events, amqp://mover@old-1/shop')
   expect(endText(undefined, undefined, undefined)).toBe('')

@@ -13,7 +13,7 @@ export function endText(uri = '', queue: string | undefined, exchange: string | 
   const [, vhost] = /^amqps?:\/\/(?:\/(.*))?$/.exec(uri) ?? []
   const isHere = /^amqps?:\/\/(?:\/.*)?$/.test(uri)
   if (uri === '') return what
-  const place = isHere ? (vhost === undefined ? 'this cluster' : `vhost ${decodeURIComponent(vhost)}`) : uri
+  const place = isHere ? `vhost ${decodeURIComponent(vhost || '/')}` : uri
   return what === '' ? place : `${what}, ${place}`
 }
 

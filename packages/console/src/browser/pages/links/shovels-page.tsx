@@ -1,17 +1,13 @@
-/** The shovel list, a shovel’s page, and the form that adds or edits a shovel. */
+/** The shovel list and a shovel’s page. */
 
 import type { ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { PerSecond } from '../../parts/amount.tsx'
 import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section, Stats } from '../../parts/facts.tsx'
-import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
-import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
-import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
-import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
+import { FormLink, FormSlot, openForm } from '../../parts/form/form.tsx'
+import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, plainColumn, rateColumn, stateColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Name, State } from '../../parts/name.tsx'
@@ -20,15 +16,14 @@ import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
-import { rateOrZero, type Table, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
-import { exactText } from '../../text/exact-json.ts'
-import { ctlWords } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
-import { ACK_MODE, fromText, linkTimeMs, type Parameter, type Shovel, toText, withNumericCount } from './shovel.ts'
+import { fromText, linkTimeMs, type Parameter, type Shovel, toText } from './shovel.ts'
+import { ShovelForm } from './shovel-form.tsx'
 
 const ALL: readonly Column<Shovel>[] = [
   nameColumn(({ vhost, name }) => (vhost === undefined ? undefined : hashOf(['shovels', vhost, name])), { fields: [] }),
@@ -70,7 +65,9 @@ export function ShovelsPage(): JSX.Element {
           </p>
         }
       />
-      {openForm() === 'add' && isPolicymaker.value ? <ShovelForm shovel={undefined} /> : null}
+      <FormSlot form="add" isAllowed={isPolicymaker.value}>
+        <ShovelForm shovel={undefined} />
+      </FormSlot>
     </>
   )
 }
@@ -176,138 +173,4 @@ function confirmDelete({ vhost, name }: ObjectName): void {
     steps: [deleteStep(name, apiPath('shovels', 'vhost', vhost, name))],
     onSuccess: () => go(hashOf(['shovels'])),
   })
-}
-
-type End = 'src' | 'dest'
-type Kind = 'queue' | 'exchange'
-
-interface EndDraft {
-  readonly kind: Kind
-  readonly name: string
-  /** Space-separated alternative URIs. */
-  readonly uri: string
-}
-
-const KINDS = [
-  ['queue', 'Queue'],
-  ['exchange', 'Exchange'],
-] as const
-const KNOWN: readonly KnownArgument[] = [
-  ACK_MODE,
-  {
-    name: 'src-delete-after',
-    title: 'Auto-delete',
-    kind: 'text',
-    help: 'never, queue-length (after moving the initial backlog), or a number of messages.',
-  },
-  { name: 'src-prefetch-count', title: 'Prefetch count', kind: 'count', help: 'Default: 1000.' },
-  {
-    name: 'src-exchange-key',
-    title: 'Source routing key',
-    kind: 'text',
-    help: 'The binding key, if the source is an exchange.',
-  },
-  {
-    name: 'dest-exchange-key',
-    title: 'Destination routing key',
-    kind: 'text',
-    help: 'Default: the original routing key.',
-  },
-  {
-    name: 'reconnect-delay',
-    title: 'Reconnect delay',
-    kind: 'number',
-    help: 'In seconds. Default: 5. 0 disables reconnecting.',
-  },
-  { name: 'dest-add-forward-headers', title: 'Add forwarding headers', kind: 'yes', help: 'x-shovelled' },
-  { name: 'dest-add-timestamp-header', title: 'Add timestamp header', kind: 'yes', help: 'x-shovelled-timestamp' },
-]
-/** Keys that have dedicated form fields. */
-const OWN = /^(?:src|dest)-(?:uri|queue|exchange)$/
-
-function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined }): JSX.Element {
-  const [vhost, setVhost] = useVhost()
-  const [name, setName] = useState(shovel?.name ?? '')
-  const [from, setFrom] = useState(() => endOf(shovel?.value, 'src'))
-  const [to, setTo] = useState(() => endOf(shovel?.value, 'dest'))
-  const [rows, setRows] = useState(() => rowsOf(shovel?.value, KNOWN, OWN))
-  const where = shovel?.vhost ?? vhost
-  const table = argumentTable(rows)
-  const value = { ...endTable('src', from), ...endTable('dest', to), ...withNumericCount(table.ok ? table.table : {}) }
-  return (
-    <Panel title={shovel === undefined ? 'Add a shovel' : `Edit ${shovel.name}`}>
-      <Form
-        action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
-        request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
-        ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
-        confirmation={() =>
-          shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined
-        }
-        problem={table.ok ? undefined : table.problem}
-      >
-        {shovel === undefined ? (
-          <>
-            <VhostField vhost={vhost} onChange={setVhost} />
-            <TextField label="Name" field="name" value={name} onChange={setName} isRequired isTrimmed />
-          </>
-        ) : null}
-        <EndFields end="src" draft={from} onChange={setFrom} />
-        <EndFields end="dest" draft={to} onChange={setTo} />
-        <ArgumentEditor legend="Options" known={KNOWN} rows={rows} onChange={setRows} />
-      </Form>
-    </Panel>
-  )
-}
-
-interface EndProps {
-  readonly end: End
-  readonly draft: EndDraft
-  readonly onChange: (draft: EndDraft) => void
-}
-
-function EndFields({ end, draft, onChange }: EndProps): JSX.Element {
-  const isSource = end === 'src'
-  return (
-    <fieldset class="form">
-      <legend>{isSource ? 'Source' : 'Destination'}</legend>
-      <ChoiceField
-        label={isSource ? 'Source type' : 'Destination type'}
-        value={draft.kind}
-        values={KINDS}
-        onChange={(kind) => onChange({ ...draft, kind })}
-      />
-      <TextField
-        label={draft.kind === 'queue' ? 'Queue' : 'Exchange'}
-        apiKey={`${end}-${draft.kind}`}
-        help={isSource || draft.kind === 'exchange' ? undefined : 'Declared if it does not exist.'}
-        value={draft.name}
-        onChange={(name) => onChange({ ...draft, name })}
-        isRequired
-      />
-      <TextField
-        label="URI"
-        apiKey={`${end}-uri`}
-        help="amqp:// for this cluster, amqp:///shop for its vhost shop, or amqp://USER:PASSWORD@HOST/VHOST."
-        value={draft.uri}
-        onChange={(uri) => onChange({ ...draft, uri })}
-        isCode
-        isRequired
-      />
-    </fieldset>
-  )
-}
-
-function endOf(value: Table | undefined, end: End): EndDraft {
-  const exchange = value?.[`${end}-exchange`]
-  const uri = value?.[`${end}-uri`] ?? 'amqp://'
-  return {
-    kind: exchange === undefined ? 'queue' : 'exchange',
-    name: String(exchange ?? value?.[`${end}-queue`] ?? ''),
-    uri: Array.isArray(uri) ? uri.join(' ') : String(uri),
-  }
-}
-
-function endTable(end: End, { kind, name, uri }: EndDraft): Table {
-  const uris = uri.trim().split(/\s+/)
-  return { [`${end}-uri`]: uris.length === 1 ? uris[0] : uris, [`${end}-${kind}`]: name }
 }

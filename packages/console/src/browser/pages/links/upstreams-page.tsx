@@ -5,18 +5,20 @@ import { Arguments } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
 import { TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, openForm, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, plainColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { address, go } from '../../state/address-bar.ts'
 import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { isPolicymaker } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { LinkTabs } from './link-tabs.tsx'
 import { ACK_MODE, type Parameter } from './shovel.ts'
+import { uriHelp, urisOf, urisText } from './shovel-ends.ts'
 
 const UPSTREAM = 'federation-upstream'
 
@@ -59,14 +61,16 @@ export function UpstreamsPage(): JSX.Element {
         columns={ALL}
         keyOf={(upstream) => JSON.stringify([upstream.vhost, upstream.name])}
         nameOf={(upstream) => upstream.name}
-        actions={<FormLink form="add">Add an upstream</FormLink>}
+        actions={isPolicymaker.value ? <FormLink form="add">Add an upstream</FormLink> : null}
         empty={
           <p>
             No upstreams. An upstream is another cluster from which federated queues and exchanges receive messages.
           </p>
         }
       />
-      {openForm() === 'add' ? <UpstreamForm upstream={undefined} /> : null}
+      <FormSlot form="add" isAllowed={isPolicymaker.value}>
+        <UpstreamForm upstream={undefined} />
+      </FormSlot>
       {path !== undefined && open !== undefined && openForm() !== 'add' ? (
         <UpstreamForm key={path} upstream={open} />
       ) : null}
@@ -113,14 +117,14 @@ const KNOWN: readonly KnownArgument[] = [
 function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }): JSX.Element {
   const [vhost, setVhost] = useVhost()
   const [name, setName] = useState(upstream?.name ?? '')
-  const [uri, setUri] = useState(() => [upstream?.value['uri'] ?? ''].flat().join(' '))
+  const [uri, setUri] = useState(() => urisText(upstream?.value['uri']))
   const [rows, setRows] = useState(() => rowsOf(upstream?.value, KNOWN, /^uri$/))
   const where = upstream?.vhost ?? vhost
   const table = argumentTable(rows)
-  const uris = uri.trim().split(/\s+/)
-  const value = { uri: uris.length === 1 ? uris[0] : uris, ...(table.ok ? table.table : {}) }
+  const close = (): void => go(hashOf(['federation-upstreams']))
+  const value = { uri: urisOf(uri), ...(table.ok ? table.table : {}) }
   return (
-    <Panel title={upstream === undefined ? 'Add an upstream' : `Edit ${upstream.name}`}>
+    <Panel title={upstream === undefined ? 'Add an upstream' : `Edit ${upstream.name}`} onClose={upstream && close}>
       <Form
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', UPSTREAM, where, name), body: { value } }}
@@ -129,7 +133,7 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
           upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', UPSTREAM, where)) : undefined
         }
         problem={table.ok ? undefined : table.problem}
-        onDone={() => go(hashOf(['federation-upstreams']))}
+        onDone={close}
       >
         {upstream === undefined ? (
           <>
@@ -140,7 +144,7 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
         <TextField
           label="URI"
           apiKey="uri"
-          help="amqp://USER:PASSWORD@HOST/VHOST. Separate alternative URIs with spaces."
+          help={uriHelp(uri, 'amqp://USER:PASSWORD@HOST/VHOST. Separate alternative URIs with spaces.')}
           value={uri}
           onChange={setUri}
           isCode

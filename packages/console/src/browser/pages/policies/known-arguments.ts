@@ -1,6 +1,6 @@
 /** Labels and help for queue arguments, exchange arguments and policy keys. */
 import type { KnownArgument } from '../../parts/form/argument-values.ts'
-import { QUEUE_ARGUMENTS, QUEUE_POLICY_KEYS } from './generated/queue-settings.ts'
+import { OPERATOR_POLICY_KEYS, QUEUE_ARGUMENTS, QUEUE_POLICY_KEYS } from './generated/queue-settings.ts'
 
 export { ARGUMENT_LABELS, QUEUE_ARGUMENTS, STREAM_ARGUMENTS } from './generated/queue-settings.ts'
 
@@ -16,7 +16,10 @@ const ALTERNATE_EXCHANGE: KnownArgument = {
   help: 'Receives messages that would otherwise be unroutable.',
 }
 /** A deduplicating exchange has the same arguments as a deduplicating queue. */
-const CACHE = QUEUE_ARGUMENTS.filter(({ name }) => name.startsWith('x-cache-'))
+const CACHE = QUEUE_ARGUMENTS.filter(({ name }) => name.startsWith('x-cache-')).map((known) => ({
+  ...known,
+  types: ['x-message-deduplication'],
+}))
 
 export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
   ALTERNATE_EXCHANGE,
@@ -25,33 +28,38 @@ export const EXCHANGE_ARGUMENTS: readonly KnownArgument[] = [
     title: 'Delayed exchange type',
     kind: 'text',
     choices: ['direct', 'topic', 'fanout', 'headers'],
-    help: 'For x-delayed-message: how messages are routed after their delay.',
+    types: ['x-delayed-message'],
+    help: 'How messages are routed after their delay.',
   },
   {
     name: 'x-transactional-type',
     title: 'Transactional exchange type',
     kind: 'text',
     choices: ['direct', 'topic', 'fanout', 'headers'],
-    help: 'For x-transactional: how messages are routed after their commit.',
+    types: ['x-transactional'],
+    help: 'How messages are routed after their commit.',
   },
   {
     name: 'x-check-queue',
     title: 'Check queue',
     kind: 'text',
-    help: 'Required for x-transactional: receives the checks of undecided transactions.',
+    types: ['x-transactional'],
+    help: 'Required. Receives the checks of undecided transactions.',
   },
   {
     name: 'hash-header',
     title: 'Hash header',
     kind: 'text',
-    help: 'For x-consistent-hash: hashes this header instead of the routing key.',
+    types: ['x-consistent-hash'],
+    help: 'Hashes this header instead of the routing key.',
   },
   ...CACHE,
   {
     name: 'x-recent-history-length',
     title: 'History length',
     kind: 'count',
-    help: 'For x-recent-history: the number of messages to replay.',
+    types: ['x-recent-history'],
+    help: 'The number of messages to replay.',
   },
 ]
 
@@ -92,3 +100,5 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
   { name: 'federation-upstream', title: 'Federation upstream', kind: 'text', help: 'The name of a single upstream.' },
   ALTERNATE_EXCHANGE,
 ]
+
+export const OPERATOR_KEYS = POLICY_KEYS.filter(({ name }) => OPERATOR_POLICY_KEYS.includes(name))

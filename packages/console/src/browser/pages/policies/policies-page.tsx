@@ -3,7 +3,7 @@
 import type { ObjectName, Policy, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
-import { FormLink, openForm } from '../../parts/form/form.tsx'
+import { FormLink, FormSlot, openForm } from '../../parts/form/form.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, nameColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -82,7 +82,9 @@ export function PoliciesPage(): JSX.Element {
         actions={isChangeable ? <FormLink form="add">Add a policy</FormLink> : null}
         empty={<p>No policies. A policy applies settings to all queues and exchanges whose names match its pattern.</p>}
       />
-      {openForm() === 'add' && isChangeable ? <PolicyForm kind={kind} policy={undefined} /> : null}
+      <FormSlot form="add" isAllowed={isChangeable}>
+        <PolicyForm kind={kind} policy={undefined} />
+      </FormSlot>
     </>
   )
 }

@@ -16,7 +16,7 @@ import { usePreview } from '../../state/preview.ts'
 import { counted } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
 import { ctlWords } from '../../text/shell.ts'
-import { POLICY_KEYS } from './known-arguments.ts'
+import { OPERATOR_KEYS, POLICY_KEYS } from './known-arguments.ts'
 
 export type PolicyKind = 'policies' | 'operator-policies'
 
@@ -28,6 +28,8 @@ const TARGETS = [
   ['quorum_queues', 'quorum queues'],
   ['streams', 'streams'],
 ] as const
+
+const KEYS = { policies: POLICY_KEYS, 'operator-policies': OPERATOR_KEYS }
 
 interface PolicyFormProps {
   readonly kind: PolicyKind
@@ -101,7 +103,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
           onChange={setPriority}
           isTrimmed
         />
-        <ArgumentEditor legend="Definition" known={POLICY_KEYS} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Definition" known={KEYS[kind]} rows={rows} onChange={setRows} />
         <PolicyPreview vhost={where} policy={problem === undefined ? previewed : undefined} />
       </Form>
     </Panel>

@@ -10,7 +10,7 @@ import { AddressChoice } from '../../parts/choice.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, Panel } from '../../parts/form/form.tsx'
 import { useVhost, VhostChoice, VhostField, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { type Column, countColumn, nameColumn, rateColumn, stateColumn, textColumn } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
@@ -269,7 +269,9 @@ export function QueuesPage(): JSX.Element {
           <p>{idleSeconds === undefined ? 'No queues yet.' : 'No queue is known to have been idle for that long.'}</p>
         }
       />
-      {openForm() === 'add' ? <QueueForm /> : null}
+      <FormSlot form="add" isAllowed={mayAccess('configure', address.value.query['vhost'])}>
+        <QueueForm />
+      </FormSlot>
     </>
   )
 }
@@ -335,6 +337,7 @@ function QueueForm(): JSX.Element {
         <ArgumentEditor
           legend="Arguments"
           known={type === 'stream' ? STREAM_ARGUMENTS : QUEUE_ARGUMENTS}
+          type={type}
           rows={rows}
           onChange={setRows}
         />

@@ -8,7 +8,7 @@ import { Section, Stats } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
 import { TextField } from '../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, Panel } from '../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import {
   type Column,
@@ -70,7 +70,9 @@ export function StreamsPage(): JSX.Element {
         )}
       </Section>
       <StreamGroups />
-      {openForm() === 'add' ? <SuperStreamForm /> : null}
+      <FormSlot form="add" isAllowed={mayAccess('configure')}>
+        <SuperStreamForm />
+      </FormSlot>
     </>
   )
 }
@@ -103,7 +105,9 @@ export function SuperStreamPage({ vhost, name }: ObjectName): JSX.Element {
         <button type="button" class="danger" onClick={() => confirmDelete(value, sum('messages'))}>
           Delete
         </button>
-        {openForm() === 'grow' ? <GrowForm {...value} /> : null}
+        <FormSlot form="grow" isAllowed={permissions.configure}>
+          <GrowForm {...value} />
+        </FormSlot>
       </>
     )
   return (

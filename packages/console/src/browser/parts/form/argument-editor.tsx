@@ -5,12 +5,20 @@ import { bytesText } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { Options } from '../choice.tsx'
 import { Icon } from '../icon.tsx'
-import { type ArgumentKind, type ArgumentRow, argumentValue, type KnownArgument } from './argument-values.ts'
+import {
+  type ArgumentKind,
+  type ArgumentRow,
+  argumentValue,
+  isAcceptedBy,
+  type KnownArgument,
+} from './argument-values.ts'
 import { FieldProblem, useFieldProblem } from './field-problems.tsx'
 
 interface EditorProps {
   readonly legend: string
   readonly known: readonly KnownArgument[]
+  /** The type of the object. Keys that it does not accept are not offered. */
+  readonly type?: string
   readonly rows: readonly ArgumentRow[]
   readonly onChange: (rows: readonly ArgumentRow[]) => void
 }
@@ -24,7 +32,7 @@ const KINDS: readonly (readonly [ArgumentKind, string])[] = [
   ['json', 'JSON'],
 ]
 
-export function ArgumentEditor({ legend, known, rows, onChange }: EditorProps): JSX.Element {
+export function ArgumentEditor({ legend, known, type, rows, onChange }: EditorProps): JSX.Element {
   const add = (name: string): void => {
     const id = Math.max(0, ...rows.map((row) => row.id)) + 1
     const found = known.find((one) => one.name === name)
@@ -58,6 +66,7 @@ export function ArgumentEditor({ legend, known, rows, onChange }: EditorProps): 
       >
         <option value="">Add …</option>
         {known
+          .filter((one) => type === undefined || isAcceptedBy(one, type))
           .filter(({ name }) => !rows.some((row) => row.name === name))
           .map(({ name, title }) => (
             <option key={name} value={name}>

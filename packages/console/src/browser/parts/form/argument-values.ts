@@ -14,6 +14,12 @@ export interface KnownArgument {
   readonly help: string
   /** The allowed values. */
   readonly choices?: readonly string[]
+  /** The types of object that accept the key, such as `quorum`. Default: all. */
+  readonly types?: readonly string[]
+}
+
+export function isAcceptedBy({ types }: KnownArgument, type: string): boolean {
+  return types?.includes(type) ?? true
 }
 
 export interface ArgumentRow {
@@ -101,7 +107,9 @@ export function parseBytes(text: string): number | undefined {
 export function rowOf(id: number, name: string, value: unknown, known: readonly KnownArgument[]): ArgumentRow {
   const kind = known.find((one) => one.name === name)?.kind ?? kindOf(value)
   const isList = kind === 'list' && Array.isArray(value)
-  return { id, name, kind, text: isList ? value.join(', ') : typeof value === 'string' ? value : exactText(value) }
+  const text = isList ? value.join(', ') : typeof value === 'string' ? value : exactText(value)
+  // The broker accepts some values that the usual kind does not, such as a delivery limit of -1.
+  return { id, name, kind: argumentValue(kind, text) === undefined ? kindOf(value) : kind, text }
 }
 
 /** Converts a table to editable rows, except for the keys that have a form field of their own. */
@@ -113,6 +121,15 @@ export function rowsOf(
   return Object.entries(table ?? {})
     .filter(([name]) => ownKeys?.test(name) !== true)
     .map(([name, value], id) => rowOf(id, name, value, known))
+}
+
+/** Removes the rows that belong to another type. Custom keys stay. */
+export function rowsAcceptedBy(
+  rows: readonly ArgumentRow[],
+  known: readonly KnownArgument[],
+  type: string,
+): readonly ArgumentRow[] {
+  return rows.filter(({ name }) => known.every((one) => one.name !== name || isAcceptedBy(one, type)))
 }
 
 function kindOf(value: unknown): ArgumentKind {

@@ -1,7 +1,7 @@
 /** Forms and the side panel that they open in. */
 
 import type { Problem } from '@warren/operations/types'
-import type { ComponentChildren, JSX } from 'preact'
+import { type ComponentChildren, Fragment, type JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { address, changeQuery, watchPage } from '../../state/address-bar.ts'
 import { callApi, problemsOf } from '../../state/api.ts'
@@ -148,9 +148,22 @@ export function openForm(): string | undefined {
   return address.value.query['form']
 }
 
-export function formHref(form: string): string {
+/** `of` names the form's object if that is not the object of the page. */
+export function formHref(form: string, of?: string): string {
   const { path, query } = address.value
-  return hashOf(path, { ...query, form })
+  return hashOf(path, { ...query, form, of })
+}
+
+interface SlotProps {
+  readonly form: string
+  /** False if the request would be refused. A URL can name any form. */
+  readonly isAllowed: boolean
+  readonly children: ComponentChildren
+}
+
+/** Shows a form while the URL names it. Each object gets a new form, so that none inherits the input for another. */
+export function FormSlot({ form, isAllowed, children }: SlotProps): JSX.Element | null {
+  return isAllowed && openForm() === form ? <Fragment key={address.value.query['of']}>{children}</Fragment> : null
 }
 
 export function closeForm(): void {
@@ -162,6 +175,8 @@ interface PanelProps {
   readonly children: ComponentChildren
   /** The query parameter that opens the panel. Default: `form`. */
   readonly parameter?: string
+  /** For a panel that the path opens. */
+  readonly onClose?: (() => void) | undefined
 }
 
 /** A button that opens a form. */
@@ -181,8 +196,8 @@ export function FormLink({
 
 /** A side panel opened by a query parameter, such as `?form=add`. */
 
-export function Panel({ title, children, parameter }: PanelProps): JSX.Element {
-  const close = parameter === undefined ? closeForm : () => changeQuery({ [parameter]: undefined }, true)
+export function Panel({ title, children, parameter, onClose }: PanelProps): JSX.Element {
+  const close = onClose ?? (parameter === undefined ? closeForm : () => changeQuery({ [parameter]: undefined }, true))
   const panel = useRef<HTMLElement>(null)
   const vhost = usePageVhost()
   // A layout effect: a frame later, the user may already be typing in another field.

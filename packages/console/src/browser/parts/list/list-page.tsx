@@ -55,6 +55,10 @@ export function ListPage<Row>(props: ListPageProps<Row>): JSX.Element {
   const { rows, isOld, release, watch } = useFrozenRows(page?.items ?? [], keyOf, JSON.stringify([live.path, wanted]))
   const isPartial = useGap(props.dependsOn) !== undefined
   const picked = rows.filter((row) => selected.has(keyOf(row)))
+  // A row that leaves the list must not return selected, because the user may no longer expect that.
+  useEffect(() => {
+    if (picked.length < selected.size) select(new Set(picked.map(keyOf)))
+  }, [picked.length, selected])
   return (
     <>
       <header class="page-head">

@@ -4,8 +4,9 @@ import type { UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Meter } from '../../../parts/facts.tsx'
+import { useDraft } from '../../../parts/form/draft.ts'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
-import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
+import { Form, FormLink, FormSlot, Panel } from '../../../parts/form/form.tsx'
 import { IfComplete } from '../../../parts/gaps.tsx'
 import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
@@ -180,7 +181,9 @@ export function LimitsPage(): JSX.Element {
         </div>
       )}
       {rows.length > SHOWN_MAX ? <p class="quiet">Showing the {SHOWN_MAX} limits with the highest usage.</p> : null}
-      {openForm() === 'add' && isAdministrator.value ? <LimitForm /> : null}
+      <FormSlot form="add" isAllowed={isAdministrator.value}>
+        <LimitForm limits={rows} />
+      </FormSlot>
     </>
   )
 }
@@ -201,14 +204,18 @@ const KINDS = [
   ['user', 'User'],
 ] as const
 
-function LimitForm(): JSX.Element {
+function LimitForm({ limits }: { readonly limits: readonly SetLimit[] }): JSX.Element {
   const users = useLive<readonly UserRecord[]>('api/users?columns=name', false).value ?? []
   const [kind, setKind] = useState<OwnerKind>('vhost')
   const [name, setName] = useState('')
   const [limit, setLimit] = useState('max-connections')
-  const [text, setText] = useState('')
   const known = LIMITS.filter(({ of }) => of.includes(kind))
   const chosen = known.find((one) => one.name === limit) ?? known[0]
+  const present = limits.find((one) => one.kind === kind && one.name === name && one.known === chosen)
+  const [text, setText] = useDraft(
+    present && JSON.stringify([kind, name, present.known.name]),
+    present === undefined ? '' : String(limitIn(present.usage.limits, present.known.name)),
+  )
   const value = chosen === undefined ? undefined : parseLimit(chosen, text)
   const wanted = chosen?.isBytes === true ? 'a size such as “64 MiB”, or a number of bytes' : 'a whole number'
   return (

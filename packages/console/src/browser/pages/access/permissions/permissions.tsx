@@ -4,6 +4,7 @@ import type { MatchedObjects, TopicPermission } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { confirmAction, deleteStep } from '../../../parts/confirmation.tsx'
+import { useDraft } from '../../../parts/form/draft.ts'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form, formHref, Panel } from '../../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../../parts/form/vhost-choice.tsx'
@@ -60,7 +61,7 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
       cell: (permission) => (
         <>
           {end === 'vhost' ? (
-            <a class="button plain small" href={`${formHref('permit')}&of=${encodeURIComponent(permission.vhost)}`}>
+            <a class="button plain small" href={formHref('permit', permission.vhost)}>
               Edit
             </a>
           ) : null}
@@ -126,6 +127,8 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
 
 type Preset = PresetName | 'own'
 
+const EDITING = 'The user already has these permissions. Saving replaces them.'
+
 export function PermissionForm({
   user,
   permissions,
@@ -135,10 +138,9 @@ export function PermissionForm({
 }): JSX.Element {
   const asked = address.value.query['of']
   const free = vhosts.value.find((name) => !permissions.some((one) => one.vhost === name))
-  const [vhost, setVhost] = useState(asked ?? free ?? vhosts.value[0] ?? '/')
-  const [patterns, setPatterns] = useState<Omit<Permission, 'user' | 'vhost'>>(
-    () => permissions.find((one) => one.vhost === asked) ?? PRESETS.all,
-  )
+  const [vhost, setVhost] = useDraft(user, asked ?? free ?? vhosts.value[0] ?? '/')
+  const present = permissions.find((one) => one.vhost === vhost)
+  const [patterns, setPatterns] = useDraft<Omit<Permission, 'user' | 'vhost'>>(present?.vhost, present ?? PRESETS.all)
   const { configure, write, read } = patterns
   const preset: Preset = presetOf(patterns) ?? 'own'
   const field = (id: 'configure' | 'write' | 'read', label: string, help: string): JSX.Element => (
@@ -159,6 +161,7 @@ export function PermissionForm({
         ctl={ctlWords('set_permissions', [user, configure, write, read], { vhost })}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
+        {present === undefined ? null : <p class="quiet">{EDITING}</p>}
         <ChoiceField
           label="Preset"
           value={preset}
@@ -180,11 +183,19 @@ export function PermissionForm({
   )
 }
 
-export function TopicForm({ user }: { readonly user: string }): JSX.Element {
+export function TopicForm({
+  user,
+  permissions,
+}: {
+  readonly user: string
+  readonly permissions: readonly TopicPermission[]
+}): JSX.Element {
   const [vhost, setVhost] = useVhost()
   const [exchange, setExchange] = useState('amq.topic')
-  const [write, setWrite] = useState('.*')
-  const [read, setRead] = useState('.*')
+  const present = permissions.find((one) => one.vhost === vhost && one.exchange === exchange)
+  const object = present && JSON.stringify([vhost, exchange])
+  const [write, setWrite] = useDraft(object, present?.write ?? '.*')
+  const [read, setRead] = useDraft(object, present?.read ?? '.*')
   return (
     <Panel title={`Topic permissions of ${user}`}>
       <Form
@@ -193,7 +204,8 @@ export function TopicForm({ user }: { readonly user: string }): JSX.Element {
         ctl={ctlWords('set_topic_permissions', [user, exchange, write, read], { vhost })}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
-        <TextField label="Topic exchange" value={exchange} onChange={setExchange} isRequired />
+        <TextField label="Topic exchange" value={exchange} onChange={setExchange} isRequired isTrimmed />
+        {present === undefined ? null : <p class="quiet">{EDITING}</p>}
         <TextField
           label="Write routing keys"
           apiKey="write"

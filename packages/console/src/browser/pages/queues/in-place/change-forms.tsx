@@ -59,6 +59,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
         <ArgumentEditor
           legend="Arguments"
           known={QUEUE_ARGUMENTS}
+          type={draft.type}
           rows={draft.rows}
           onChange={(rows) => set({ rows })}
         />
