@@ -110,7 +110,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await page.getByText('None.', { exact: true }).first().waitFor()
       expect(await buttons()).toEqual([])
       await tour.open(['queues', '/', 'foreign'], 'tab=messages')
-      await page.getByText('Read permission on this queue is required.').waitFor()
+      await page.getByText("You need the read permission on queue 'foreign' in vhost '/'.").waitFor()
       expect(await buttons()).toEqual([])
       forgiveRefusals()
     },
@@ -166,7 +166,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByLabel('Virtual host').selectOption('/')
     await shows(numbers, ['2', '2', '1'])
     await become('management', '#/?vhost=other')
-    await page.getByText('You have no permissions in this vhost.').waitFor()
+    await page.getByText("You have no permissions in the virtual host 'other'.").waitFor()
     forgiveRefusals()
   })
 

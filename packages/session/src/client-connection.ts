@@ -49,6 +49,8 @@ export interface ProtocolNames {
   readonly isExemptFromChannelRules?: true
   /** The protocol's channels count towards `channel_max_per_node`, but RabbitMQ opens them without checking it. */
   readonly mayExceedNodeChannelLimit?: true
+  /** The connections do not count towards the `max-connections` of their vhost and user. */
+  readonly isExemptFromConnectionLimits?: true
 }
 
 interface InputFacts {

@@ -33,8 +33,12 @@ interface LoginHost {
   recheckPermissions(): void
 }
 
-/** The protocol's names in the audit log and in metrics. */
-type LoginProtocol = { readonly name: string; readonly metricsLabel: string }
+/** `ProtocolNames` documents each member. */
+interface LoginProtocol {
+  readonly name: string
+  readonly metricsLabel: string
+  readonly isExemptFromConnectionLimits?: true
+}
 
 export class ClientLogin {
   /** The SASL mechanisms that this client may use. */
@@ -235,6 +239,10 @@ export class ClientLogin {
   }
 
   #checkLimits(vhost: VhostName, done: () => void): void {
+    if (this.#protocol.isExemptFromConnectionLimits === true) {
+      done()
+      return
+    }
     const user = this.user.name
     const { uniqueId: id } = this.#host
     const slot = this.#broker.connectionLimiter.createSlot([

@@ -1,5 +1,14 @@
 /** Reads message properties, field tables and flags from a request body. A value that AMQP cannot carry is refused, never wrapped or cut. */
-import { type BasicProperties, type FieldTable, plainToTable } from '@warren/codec'
+import {
+  type BasicProperties,
+  decodeTable,
+  exactInteger,
+  type FieldTable,
+  type FieldValue,
+  fieldToPlain,
+  plainToTable,
+} from '@warren/codec'
+import { stringifyJson } from '@warren/kernel'
 import { type Json, tableProblem } from '@warren/model'
 import { JSON_OBJECT, NUMBER_PROPERTIES, TEXT_PROPERTIES } from '@warren/operations'
 import { z } from 'zod'
@@ -41,6 +50,26 @@ export function readProperties(json: Json | undefined): BasicProperties {
   const { headers } = json
   if (isObject(headers)) read['headers'] = readTable(headers, 'headers')
   return read as BasicProperties // Each field has its type.
+}
+
+/**
+ * JSON has no binary values, timestamps or integer sizes. A header that has the same JSON value as in `original`, the
+ * `headers_base64` of a browsed message, gets its original type back.
+ */
+export function withHeaderTypes(properties: BasicProperties, original: Json | undefined): BasicProperties {
+  if (original === undefined || properties.headers === undefined) return properties
+  const bytes = Buffer.from(textOf(original, 'headers_base64'), 'base64')
+  const table = decodeTable(bytes, 0, bytes.length)
+  if (!table.ok) throw badRequest('headers_base64 must be an AMQP field table in base64')
+
+  // JSON shows the first of several fields with the same name.
+  const originals = new Map(table.value.toReversed().map((field) => [field.name, field]))
+  const jsonOf = (value: FieldValue): string => stringifyJson(fieldToPlain(value, exactInteger))
+  const headers = properties.headers.map((given) => {
+    const typed = originals.get(given.name)
+    return typed !== undefined && jsonOf(typed.value) === jsonOf(given.value) ? typed : given
+  })
+  return { ...properties, headers }
 }
 
 export function readTable(json: JsonObject, field: string): FieldTable {

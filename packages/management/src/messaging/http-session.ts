@@ -34,6 +34,8 @@ import type { Call } from '../endpoint/call.ts'
 import { accessRefused, badRequest, type HttpError, missing, unavailable } from '../http/http-error.ts'
 
 const HTTP = { name: 'http', metricsLabel: 'http' }
+/** For a change of the topology, which an operator needs most when clients have used up the limits. */
+const UNLIMITED_HTTP = { ...HTTP, isExemptFromConnectionLimits: true, isExemptFromChannelRules: true } as const
 const SHORT_BYTES_MAX = 255
 /** A smaller message is copied, so that the pool can reuse its memory. */
 const PINNED_BYTES_MIN = 1_048_576
@@ -64,6 +66,8 @@ interface HttpLogin {
   readonly user: Principal
   readonly vhost: string
   readonly peerHost: string
+  /** The session does not count towards the limits on connections and channels. */
+  readonly isUnlimited?: boolean
 }
 
 type RequestFields = { readonly arguments?: FieldTable; readonly [name: string]: unknown }
@@ -87,7 +91,7 @@ export class HttpSession {
   /** Re-evaluates the condition of the current `until`. */
   #check: (() => void) | undefined
 
-  private constructor(broker: ServingBroker, peerHost: string) {
+  private constructor(broker: ServingBroker, { peerHost, isUnlimited = false }: HttpLogin) {
     const { timers, config, log } = broker.services
     this.#log = log
     this.#timers = timers
@@ -119,7 +123,7 @@ export class HttpSession {
       tick: () => false,
       facts: () => ({ state: 'running', clientProperties: CLIENT_PROPERTIES, ...tuning, ...NO_TRAFFIC }),
     }
-    this.#connection = broker.connect(HTTP, transport, sink)
+    this.#connection = broker.connect(isUnlimited ? UNLIMITED_HTTP : HTTP, transport, sink)
   }
 
   /**
@@ -135,7 +139,7 @@ export class HttpSession {
         ReplyCode.connectionForced,
         'CONNECTION_FORCED - the node does not accept client connections',
       )
-    const session = new HttpSession(servingBroker, login.peerHost)
+    const session = new HttpSession(servingBroker, login)
     try {
       await session.#open(login)
       return session
@@ -301,10 +305,11 @@ export async function asUser<Value>(
   call: Call,
   work: (session: HttpSession) => Promise<Value>,
   refuse: (refusal: BrokerRefusal) => HttpError = definitionRefused,
+  isUnlimited = false,
 ): Promise<Value> {
   let session: HttpSession | undefined
   try {
-    session = await openSession(call)
+    session = await openSession(call, isUnlimited)
     return await work(session)
   } catch (error) {
     if (!(error instanceof BrokerRefusal)) throw error
@@ -315,18 +320,21 @@ export async function asUser<Value>(
   }
 }
 
-/** Makes a single request, as `HttpSession.request` does. */
+/** Makes a single request, as `HttpSession.request` does, even at a connection limit. */
 export async function requestAsUser(
   call: Call,
   names: RequestFields,
   run: (channel: SessionChannel, done: () => void) => void,
 ): Promise<void> {
-  await asUser(call, (session) => session.request(names, run))
+  await asUser(call, (session) => session.request(names, run), definitionRefused, true)
 }
 
 /** For a session that outlives the request. The caller closes it. */
-export function openSession({ app, caller: { user, peerHost }, vhost }: Call): Promise<HttpSession> {
-  return HttpSession.open(app, { user, vhost, peerHost })
+export function openSession(
+  { app, caller: { user, peerHost }, vhost }: Call,
+  isUnlimited = false,
+): Promise<HttpSession> {
+  return HttpSession.open(app, { user, vhost, peerHost, isUnlimited })
 }
 
 /** For declarations, deletions and bindings, whose responses omit the name of the reply code. */

@@ -233,7 +233,11 @@ async function userConnections(call: Call): Promise<Items> {
 
 /** Closes the connection that the path names, or those of its user that the same GET lists. */
 export async function closeAtPath(call: Call): Promise<Reply> {
-  const reason = String(call.request.headers['x-reason'] ?? 'Closed via management plugin')
+  // Node.js reads a header as Latin-1, but the reason is UTF-8, as in RabbitMQ.
+  const reason = Buffer.from(
+    String(call.request.headers['x-reason'] ?? 'Closed via management plugin'),
+    'latin1',
+  ).toString()
   const application = 'user' in call.parameters ? (call.query.get('application') ?? undefined) : undefined
   await performAtPath(call, closeConnections, { reason, application })
   return NO_CONTENT

@@ -2,6 +2,7 @@
 import type { PeekedMessage } from '@warren/broker'
 import {
   type BasicProperties,
+  ByteWriter,
   contentBodyBytes,
   contentBodyOffset,
   contentExchange,
@@ -9,6 +10,7 @@ import {
   contentHeaderOffset,
   contentRoutingKey,
   copyBodyPart,
+  encodeTable,
   exactInteger,
   type FieldTable,
   FRAME_OVERHEAD_BYTES,
@@ -50,6 +52,8 @@ export type MessageView = {
   readonly exchange: string
   readonly routing_key: string
   readonly properties: Json
+  /** The AMQP field table of the headers, with the types that JSON lacks. Only if base64 was requested. */
+  readonly headers_base64?: string
   readonly payload_bytes: number
   /** Truncated if it is shorter than `payload_bytes`. */
   readonly payload: string
@@ -83,6 +87,7 @@ export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: Payl
   const properties = readContentProperties(source, start)
   const bodyBytes = contentBodyBytes(source, start)
   const body = copyBodyPart(source, start, end, { from: 0, bytesMax })
+  const headers = isBase64 && properties.ok ? properties.value.headers : undefined
   const text = isBase64 ? undefined : payloadText(body, body.length < bodyBytes)
   return {
     index: message.index,
@@ -96,10 +101,17 @@ export function messageView(message: PeekedMessage, { bytesMax, isBase64 }: Payl
     exchange: contentExchange(source, start),
     routing_key: contentRoutingKey(source, start),
     properties: properties.ok ? propertiesJson(properties.value) : [],
+    ...(headers === undefined ? {} : { headers_base64: encodedTable(headers) }),
     payload_bytes: bodyBytes,
     payload: text ?? body.toString('base64'),
     payload_encoding: text === undefined ? 'base64' : 'string',
   }
+}
+
+function encodedTable(table: FieldTable): string {
+  const writer = new ByteWriter()
+  encodeTable(table, writer)
+  return writer.buffer.toString('base64', 0, writer.length)
 }
 
 /** Undefined unless the body is UTF-8. A last character that the truncation has split is omitted. */

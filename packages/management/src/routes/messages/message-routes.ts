@@ -15,7 +15,7 @@ import {
 } from '@warren/model'
 import { exchangeName, nextSlice, stringsIn, TAKEN_MAX } from '@warren/operations'
 import { z } from 'zod'
-import { PROPERTIES, readProperties, shortString } from '../../endpoint/body-fields.ts'
+import { PROPERTIES, readProperties, shortString, withHeaderTypes } from '../../endpoint/body-fields.ts'
 import { type Call, parameter } from '../../endpoint/call.ts'
 import { endpoint, parseInput, type Resources, strictEndpoint } from '../../endpoint/endpoint.ts'
 import { requireResources } from '../../endpoint/permissions.ts'
@@ -37,6 +37,7 @@ const ACK_MODES = z.enum(['ack_requeue_true', 'ack_requeue_false', 'reject_reque
 const PUBLISH_BODY = z.object({
   routing_key: z.string(),
   properties: PROPERTIES,
+  headers_base64: z.string().optional().describe('That of a browsed message; unchanged headers keep their AMQP types'),
   payload: z.string(),
   payload_encoding: z.enum(['string', 'base64']),
 })
@@ -119,7 +120,7 @@ async function publish(call: Call, body: JsonObject): Promise<Reply> {
   const message: ContentParts = {
     exchange: exchangeName(parameter(call, 'name')),
     routingKey: textOf(body['routing_key'], 'routing_key'),
-    properties: readProperties(body['properties']),
+    properties: withHeaderTypes(readProperties(body['properties']), body['headers_base64']),
     body: payload(body),
   }
   await pauseIfLarge(call)

@@ -7,7 +7,8 @@ import { counted } from '../../text/amounts.ts'
 type Asked = Pick<Connection, 'name' | 'user_provided_name' | 'user'>
 
 const closing = ({ name }: Asked): Promise<unknown> => {
-  const why = reason.value.replace(/[^\x20-\x7e]/g, '?').trim() // HTTP headers only allow ASCII.
+  // A header value is one character per byte, without control characters.
+  const why = String.fromCharCode(...new TextEncoder().encode(reason.value.replace(/\p{Cc}/gu, ' ').trim()))
   return callApi(apiPath('connections', name), { method: 'DELETE', headers: why === '' ? {} : { 'x-reason': why } })
 }
 

@@ -76,7 +76,11 @@ export function PublishForm({ vhost, exchange, type = '', routingKey }: PublishP
     <Panel title={exchange === '' ? `Publish to ${routingKey}` : `Publish to exchange ${exchange}`}>
       <Form
         action="Publish message"
-        request={{ method: 'POST', path: apiPath('exchanges', vhost, exchangePart(exchange), 'publish'), body }}
+        request={{
+          method: 'POST',
+          path: apiPath('exchanges', vhost, exchangePart(exchange), 'publish'),
+          body: { ...body, headers_base64: draft?.headersBase64 },
+        }}
         problem={known.ok ? (table.ok ? undefined : table.problem) : known.problem}
         onSubmit={() => setResult(undefined)}
         onDone={(answer) => {

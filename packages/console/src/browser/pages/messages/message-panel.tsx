@@ -10,6 +10,7 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
 import { ApiError, apiPath, callApi, fetchBytes, withQuery } from '../../state/api.ts'
+import { usePermissions } from '../../state/permissions.ts'
 import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted } from '../../text/amounts.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
@@ -33,6 +34,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
   const [error, setError] = useState<ApiError | undefined>(undefined)
   const [isWhole, setWhole] = useState(false)
   const path = apiPath('queues', queue.vhost, queue.name, 'messages', index)
+  const mayPublish = usePermissions('exchanges', queue.vhost, message && exchangePart(message.exchange)).publish
   useEffect(() => {
     const query = { encoding: 'base64', truncate: isWhole ? undefined : PART_BYTES }
     callApi<MessageItem>(path, { query, isExact: true }).then(setMessage, (failure: unknown) =>
@@ -61,7 +63,7 @@ export function MessagePanel({ queue, index }: PanelProps): JSX.Element {
             message={message}
             actions={(text, copy, isComplete) => (
               <>
-                {isComplete ? (
+                {isComplete && mayPublish ? (
                   <button type="button" onClick={() => publishAgain(queue.vhost, message, text)}>
                     Republish …
                   </button>
@@ -261,6 +263,7 @@ function publishAgain(vhost: string, message: MessageItem, text: string | undefi
     routingKey: message.routing_key,
     properties,
     headers: Object.fromEntries(headers),
+    headersBase64: message.headers_base64,
     payload: text ?? message.payload,
     encoding: text === undefined ? 'base64' : 'string',
   })
@@ -268,10 +271,13 @@ function publishAgain(vhost: string, message: MessageItem, text: string | undefi
 }
 
 /** Formats the message as the body of a publish request. */
-function wholeText({ properties, routing_key, payload }: MessageItem, text: string | undefined): string {
+function wholeText(
+  { properties, headers_base64, routing_key, payload }: MessageItem,
+  text: string | undefined,
+): string {
   const body =
     text === undefined ? { payload, payload_encoding: 'base64' } : { payload: text, payload_encoding: 'string' }
-  return indentedJson(exactText({ routing_key, properties, ...body })) ?? ''
+  return indentedJson(exactText({ routing_key, properties, headers_base64, ...body })) ?? ''
 }
 
 /** Decompression stops at this size, because a small body can expand to gigabytes. */

@@ -9,6 +9,8 @@ export interface Draft {
   /** Excludes the headers. */
   readonly properties: Table
   readonly headers: Table
+  /** Lets the node restore the AMQP types of the headers that stay unchanged. */
+  readonly headersBase64: string | undefined
 }
 
 const draft = signal<Draft | undefined>(undefined)

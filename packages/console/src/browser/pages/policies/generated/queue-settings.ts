@@ -9,7 +9,7 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   {"name":"x-dead-letter-routing-key","title":"Dead letter routing key","kind":"text","help":"Default: the original routing key."},
   {"name":"x-max-length","title":"Max length","kind":"count","help":"The maximum number of ready messages."},
   {"name":"x-max-length-bytes","title":"Max length bytes","kind":"bytes","help":"The maximum total body size of ready messages, for example 64 MiB."},
-  {"name":"x-max-priority","title":"Maximum priority","kind":"count","help":"1 to 255. Fewer priorities are faster."},
+  {"name":"x-max-priority","title":"Maximum priority","kind":"count","help":"1 to 255. Fewer priorities are faster.","types":["classic"]},
   {"name":"x-overflow","title":"Overflow behaviour","kind":"text","choices":["drop-head","reject-publish","reject-publish-dlx"],"help":"drop-head drops the oldest messages; reject-publish rejects new ones."},
   {"name":"x-single-active-consumer","title":"Single active consumer","kind":"yes","help":"Other consumers stay on standby until the active one is cancelled."},
   {"name":"x-queue-leader-locator","title":"Leader locator","kind":"text","choices":["client-local","balanced","random","least-leaders"],"help":"The client’s node, the node with the fewest leaders, or a random node. A policy with this key does not apply to classic queues."},
@@ -29,7 +29,7 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
   {"name":"x-cache-ttl","title":"Deduplication cache TTL","kind":"duration","help":"How long a message ID is cached. For a queue, the default is until its message leaves."},
   {"name":"x-trace-sampling-rate","title":"Trace sampling rate","kind":"number","help":"The fraction of messages traced with OpenTelemetry, from 0 to 1, in addition to those sampled by clients."},
   {"name":"x-expires-strategy","title":"Auto expire strategy","kind":"text","choices":["drop","dead-letter","when-empty"],"help":"drop deletes an expired queue with its messages; dead-letter first dead-letters them; when-empty waits until none is left."},
-  {"name":"x-member-placement-tag","title":"Member placement tag","kind":"text","help":"The name of a tag in node_tags, for example az. The replicas are spread over its values."},
+  {"name":"x-member-placement-tag","title":"Member placement tag","kind":"text","help":"The name of a tag in node_tags, for example az. The replicas are spread over its values.","types":["quorum"]},
 ]
 
 export const STREAM_ARGUMENTS: readonly KnownArgument[] = [
@@ -70,6 +70,30 @@ export const QUEUE_POLICY_KEYS: readonly KnownArgument[] = [
   {"name":"max-age","title":"Max age","kind":"text","help":"How long a stream keeps messages, for example 12h or 7D."},
   {"name":"stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB."},
   {"name":"initial-cluster-size","title":"Stream replicas","kind":"count","help":"The number of replicas of a new stream. The default is all nodes."},
+]
+
+export const OPERATOR_POLICY_KEYS: readonly string[] = [
+  "expires",
+  "message-ttl",
+  "max-length",
+  "max-length-bytes",
+  "max-in-memory-length",
+  "max-in-memory-bytes",
+  "overflow",
+  "queue-version",
+  "queue-master-locator",
+  "delivery-limit",
+  "max-delivery-rate",
+  "max-delivery-burst",
+  "delayed-retry-type",
+  "delayed-retry-min",
+  "delayed-retry-max",
+  "delayed-retry-multiplier",
+  "retain-dropped",
+  "retain-dropped-bytes",
+  "expires-strategy",
+  "member-placement-tag",
+  "target-group-size",
 ]
 
 export const ARGUMENT_LABELS: readonly (readonly [string, string | null])[] = [
