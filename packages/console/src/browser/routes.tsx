@@ -30,6 +30,7 @@ import { QueuesPage } from './pages/queues/queues-page.tsx'
 import { StreamsPage, SuperStreamPage } from './pages/streams/streams-page.tsx'
 import { Notice } from './parts/notice.tsx'
 import { PageVhost } from './parts/page-head.tsx'
+import { isAdministrator } from './state/session.ts'
 
 interface Shown {
   readonly title: string
@@ -57,6 +58,14 @@ const pageInVhost =
     ),
   })
 
+/** For a page that loads nothing at first, so that no refusal would tell the user. */
+const forAdministrators =
+  (open: Open): Open =>
+  (parts) =>
+    isAdministrator.value
+      ? open(parts)
+      : { ...open(parts), content: <Notice tone="bad" title="The “administrator” tag is required." /> }
+
 /** RabbitMQ has separate URLs for shovel status and shovel definitions. */
 const SHOVELS: Readonly<Record<number, Open>> = {
   0: page('Shovels', ShovelsPage),
@@ -82,7 +91,7 @@ export const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   vhosts: { 0: page('Virtual hosts', VhostsPage), 1: namedPage(VhostPage) },
   limits: { 0: page('Limits', LimitsPage) },
   jobs: { 0: page('Jobs', JobsPage) },
-  definitions: { 0: page('Definitions', DefinitionsPage) },
+  definitions: { 0: forAdministrators(page('Definitions', DefinitionsPage)) },
   'feature-flags': { 0: page('Feature flags', FeatureFlagsPage) },
   shovels: SHOVELS,
   'dynamic-shovels': SHOVELS,

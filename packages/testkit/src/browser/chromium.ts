@@ -73,6 +73,6 @@ export async function signIn(
   await page.goto(base + hash)
   await page.getByLabel('Username').fill(user)
   await page.getByLabel('Password').fill(password)
-  await page.getByRole('button', { name: 'Sign in' }).click()
+  await page.getByRole('button', { name: 'Sign in', exact: true }).click()
   await page.getByRole('main').waitFor()
 }

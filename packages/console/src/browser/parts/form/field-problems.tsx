@@ -1,7 +1,7 @@
 /** Shows each problem of a form beside the field that it names. The form shows the others above its button. */
 import type { Problem } from '@warren/operations/types'
 import { createContext, type JSX } from 'preact'
-import { useContext, useLayoutEffect } from 'preact/hooks'
+import { useContext, useLayoutEffect, useRef } from 'preact/hooks'
 import { Name } from '../name.tsx'
 
 interface FormProblems {
@@ -25,8 +25,14 @@ export function useFieldProblem(field: string | undefined): string | undefined {
 }
 
 export function FieldProblem({ text }: { readonly text: string | undefined }): JSX.Element | null {
+  const note = useRef<HTMLElement>(null)
+  // The first field with a problem may have been scrolled out of view.
+  useLayoutEffect(
+    () => note.current?.closest('form')?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus(),
+    [text],
+  )
   return text === undefined ? null : (
-    <small class="problem" role="alert">
+    <small ref={note} class="problem" role="alert">
       <Name text={text} />
     </small>
   )

@@ -52,7 +52,7 @@ export function Form({
   onDone = closeForm,
   children,
 }: FormProps): JSX.Element {
-  const { form, shown, error, setProblems } = useProblems()
+  const { shown, error, setProblems } = useProblems()
   const [isBusy, setBusy] = useState(false)
   const vhost = usePageVhost()
   const run = async (): Promise<void> => {
@@ -83,7 +83,7 @@ export function Form({
     setBusy(false)
   }
   return (
-    <form ref={form} class="form" onSubmit={(event) => void submit(event)} onInput={() => setProblems(NO_PROBLEMS)}>
+    <form class="form" onSubmit={(event) => void submit(event)} onInput={() => setProblems(NO_PROBLEMS)}>
       <FormProblems.Provider value={shown}>{children}</FormProblems.Provider>
       <Commands
         requests={next === undefined ? [request] : [request, next]}
@@ -104,13 +104,10 @@ const NO_PROBLEMS: readonly Problem[] = []
 
 /** `error` has the problems that no field shows. */
 function useProblems() {
-  const form = useRef<HTMLFormElement>(null)
   const [problems, setProblems] = useState(NO_PROBLEMS)
   const [fields] = useState(() => new Set<string>())
-  // The field may have been scrolled out of view.
-  useLayoutEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid="true"]')?.focus(), [problems])
   const others = problems.filter(({ field }) => field === undefined || !fields.has(field))
-  return { form, shown: { problems, fields }, error: others.map(({ text }) => text).join(' '), setProblems }
+  return { shown: { problems, fields }, error: others.map(({ text }) => text).join(' '), setProblems }
 }
 
 /** The API's PUT also overwrites, so a form that adds an object checks the list at `path` for the name first. */
