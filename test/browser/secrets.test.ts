@@ -208,19 +208,19 @@ management.oauth_disable_basic_auth = false
   describe('what the page has loaded', () => {
     const listed = () => visited.page.getByRole('link', { name: 'mover', exact: true, includeHidden: true })
     /** Makes the page send a request now, instead of at its next refresh. */
-    const poll = () =>
-      visited.page.evaluate("location.hash += location.hash.includes('?') ? '&sort=-name' : '?sort=-name'")
+    const sortBy = (field: string) => visited.page.goto(`${base}#/queues?form=add&sort=${field}`)
 
     test('is hidden when the session ends, and gone when another user signs in', async () => {
       const { page } = visited
       await addUser('next', 'management')
       await page.goto(`${base}#/users`)
       await listed().waitFor()
+      await page.getByRole('button', { name: 'Search' }).click() // A modal dialog must not block the sign-in form.
       await page.context().clearCookies()
       await page.getByText('Your session has expired.').waitFor()
       expect(await listed().isVisible()).toBe(false)
       await page.getByLabel('Username').fill('next')
-      await page.getByLabel('Password').fill(PASSWORD)
+      await page.getByRole('textbox', { name: 'Password' }).fill(PASSWORD)
       await page.getByRole('button', { name: 'Sign in', exact: true }).click()
       await page.getByRole('main').getByText('The “administrator” tag is required.').waitFor()
       expect(await listed().count()).toBe(0)
@@ -245,13 +245,13 @@ management.oauth_disable_basic_auth = false
       const name = form().getByLabel('Name', { exact: true })
       await name.fill('half-typed')
       await console.api('PUT', 'permissions/%2F/narrowed', ALL)
-      await poll()
+      await sortBy('-name')
       await form().getByLabel('Virtual host').waitFor()
       expect(await name.inputValue()).toBe('half-typed')
 
       const reloaded = page.waitForEvent('load')
       await console.api('PUT', 'permissions/shop/narrowed', { ...ALL, read: '^$' })
-      await page.evaluate("location.hash = '#/queues?form=add&sort=name'")
+      await sortBy('vhost')
       await reloaded
       expect(await name.inputValue()).toBe('')
     })

@@ -58,6 +58,8 @@ test.each([
   'amqps://u:new@other/v?password=%STORED%',
   'amqps://u:%STORED%@h/%STORED%',
   'amqps://u:new@h/v?container_id=%STORED%',
+  'amqps://u:new@h/v&password=%STORED%',
+  'amqps://u:new@h/v?container_id=a?password=%STORED%',
 ])('%s asks for the password', (given) => {
   expect(saved(given, STORED_URI).error).toEqual({ field: 'uri', text: expect.stringContaining('with the password') })
 })

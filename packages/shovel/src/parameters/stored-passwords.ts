@@ -16,9 +16,8 @@ import { isObject, type JsonObject } from './field-rules.ts'
 export const STORED = '%STORED%'
 
 const ADDRESS_KEYS = ['uri', 'src-uri', 'dest-uri']
-/** The first group is the text before the password. */
-const USER_PASSWORD = /^([^:]*:(?:\/\/)?[^:/?#]*:)[^/?#]*(?=@)/
-const PASSWORD_OPTION = /([?&][^=&?]*password[^=&?]*=)[^&]+/gi
+/** The groups are the text before the password, and the password. */
+const USER_PASSWORD = /^([^:]*:(?:\/\/)?[^:/?#]*:)([^/?#]*)(?=@)/
 const ENTER_AGAIN = `Replace ${STORED} with the password. A stored password is kept only for the same host, port, user and TLS verification.`
 
 /** `value` is any runtime parameter. */
@@ -50,7 +49,7 @@ export function restorePasswords(value: Json, stored: Json | undefined): Result<
 /** If the end of the password is unknown, only the position in the list identifies the address. */
 function hidden(text: string, index: number): string {
   if (hasAmbiguousPassword(text)) return `${STORED}-URI-${index + 1}`
-  return text.replace(USER_PASSWORD, `$1${STORED}`).replace(PASSWORD_OPTION, `$1${STORED}`)
+  return mapPasswords(text, () => STORED)
 }
 
 function restoredAddress(text: string, index: number, stored: readonly string[]): Result<string, string> {
@@ -73,23 +72,24 @@ function restoredAddress(text: string, index: number, stored: readonly string[])
 
 /** A placeholder is replaced only in the place of its password, where it is hidden again and sent nowhere else. */
 function withPasswordsOf(source: string, text: string): string {
-  const replacer =
-    (passwordAfter: (before: string) => string | undefined) =>
-    (whole: string, before: string): string =>
-      whole === before + STORED ? before + (passwordAfter(before) ?? STORED) : whole
-  const passwordIn = ([whole, before = '']: RegExpExecArray): string => whole.slice(before.length)
-  const user = USER_PASSWORD.exec(source)
-  // The name of an option follows `?` or `&`.
-  const options = new Map([...source.matchAll(PASSWORD_OPTION)].map((match) => [match[1]?.slice(1), passwordIn(match)]))
-  return text
-    .replace(
-      PASSWORD_OPTION,
-      replacer((before) => options.get(before.slice(1))),
-    )
-    .replace(
-      USER_PASSWORD,
-      replacer(() => (user === null ? undefined : passwordIn(user))),
-    )
+  const passwords = new Map<string | undefined, string>()
+  mapPasswords(source, (password, option) => {
+    passwords.set(option, password)
+    return password
+  })
+  return mapPasswords(text, (password, option) => (password === STORED ? (passwords.get(option) ?? STORED) : password))
+}
+
+/** Replaces the user's password, for which `option` is undefined, and those in the query, such as a TLS key's. */
+function mapPasswords(text: string, replace: (password: string, option?: string) => string): string {
+  const [address = '', query] = text.split(/\?(.*)/s)
+  const replaced = address.replace(USER_PASSWORD, (_, before: string, password: string) => before + replace(password))
+  if (query === undefined) return replaced
+  const options = query.split('&').map((pair) => {
+    const [name = '', value = ''] = pair.split(/=(.*)/s)
+    return value !== '' && /password/i.test(name) ? `${name}=${replace(value, name)}` : pair
+  })
+  return `${replaced}?${options.join('&')}`
 }
 
 /** Whether the second address logs in to the same server as the same user, and verifies that server at least as well. */

@@ -22,6 +22,8 @@ export function SignInPage({ isAgain }: { readonly isAgain: boolean }): JSX.Elem
   const [isBusy, setBusy] = useState(false)
   const [provider, setProvider] = useState<Provider | null | undefined>(null)
   useEffect(() => {
+    // A modal dialog of the hidden page would block this form.
+    for (const dialog of document.querySelectorAll('dialog')) dialog.close()
     providerOf().then(setProvider, () => setProvider(undefined))
   }, [])
   const redirect = async (): Promise<void> => {
