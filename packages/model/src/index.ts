@@ -5,7 +5,6 @@ export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
 export * from './arguments/expiry-strategy.ts'
 export { areOrderedAlike, differenceInPlace } from './arguments/former-queue.ts'
-export { initialOffsetOf } from './arguments/initial-offset.ts'
 export { checkQueueArguments, withDefaultType } from './arguments/queue-arguments.ts'
 export { overriddenPolicyKeys, queueSettings, queueTypeOf, settingsIn, valuesOf } from './arguments/queue-settings.ts'
 export {

@@ -29,6 +29,14 @@ async function setUp(placement?: object, options = {}) {
   }
 }
 
+/** The standby replica comes later, because a leader without files would first restore its log from it. */
+async function withStandby() {
+  const node = await setUp(ALONE)
+  node.place({ ...ALONE, standby: 's' })
+  await node.settle()
+  return node
+}
+
 describe('a leader that cannot open its log', () => {
   async function failing(placement: object) {
     const node = await setUp()
@@ -176,7 +184,7 @@ describe('a change of the metadata', () => {
     [{ standby: 't' }, { opens: 1, chunks: 0 }],
     [{ standby: undefined }, { opens: 0, chunks: 0 }],
   ])('from the standby s to %j is followed by %j', async (change, { opens, chunks }) => {
-    const { place, receive, sent, sentOf, publish } = await setUp({ ...ALONE, standby: 's' })
+    const { place, receive, sent, sentOf, publish } = await withStandby()
     receive({ kind: 'have', session: sentOf('open')[0].session, endIndex: 0, syncedIndex: 0 }, { from: 's' })
     sent.length = 0
 
@@ -189,7 +197,7 @@ describe('a change of the metadata', () => {
 })
 
 test('a tick replaces a session that the standby replica has ended', async () => {
-  const { receive, sentOf, tick } = await setUp({ ...ALONE, standby: 's' })
+  const { receive, sentOf, tick } = await withStandby()
   receive({ kind: 'restart', session: sentOf('open')[0].session }, { from: 's' })
   await tick()
   expect(sentOf('open')).toHaveLength(2)

@@ -1,3 +1,4 @@
+import { INITIAL_SITES, INTERNAL_STREAM_STATES } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { streamRecord } from '../test-support/stream-fakes.ts'
 import { StreamSites } from '../test-support/stream-sites.ts'
@@ -30,7 +31,7 @@ describe('a forced promotion', () => {
   })
 
   test('returns an offset that is newer than the released mark to the start of the log (PROMOTED-5)', async () => {
-    const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 4_000 } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 4_000 } }
     const sites = await StreamSites.open('as', { settings })
     await sites.publish(Array.from({ length: 10 }, () => 'm'.repeat(1_000)))
     await sites.seconds(2)
@@ -56,7 +57,7 @@ describe('a forced promotion', () => {
     await sites.changeSite(false)
     const { sequences, states } = sites.service().intake.tracking
     expect(sequences.get('p')).toBe(9n)
-    expect([...states.keys()]).toEqual(['amq.claim.p', 'amq.producer.a'])
+    expect([...states.keys()]).toEqual(['amq.claim.p', 'amq.producer.a', INTERNAL_STREAM_STATES.offsetFloor])
   })
 
   test('resets them once, also when the leader restarts or changes (PROMOTED-2)', async () => {
@@ -113,8 +114,12 @@ describe('a forced promotion', () => {
     const sites = await consumed()
     await sites.stop('a')
     await sites.disk('a').removeDirectory('streams')
-    await sites.elect('a')
+    // With a standby replica, the leader would restore its log.
+    await sites.stop('s')
+    await sites.elect('a', { standby: undefined })
     await sites.start('a')
+    await sites.place({ standby: 's' })
+    await sites.start('s')
     await sites.publish(['other'])
     await sites.track(offset('c', 0))
     await sites.changeSite(false)
@@ -195,7 +200,7 @@ describe('the reset', () => {
 
   async function resetFrom(tracking: object, isWanted = true) {
     const node = {
-      metadata: { current: { featureFlags: new Set() } },
+      metadata: { current: { sites: INITIAL_SITES } },
       released: { indexIn: () => 0 },
       log: { info: vi.fn(), warn: vi.fn() },
     }
@@ -225,7 +230,6 @@ describe('the reset', () => {
     const metadata = {
       sites: { lastChange: { begunAt: 100, isPlanned: false } },
       includes: () => false,
-      featureFlags: new Set(),
     }
     expect(isResetDue(metadata, streamRecord(), log)).toBe(isDue)
   })

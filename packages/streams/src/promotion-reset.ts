@@ -19,10 +19,8 @@
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import {
   completeReplicas,
-  hasCapability,
   historyPointOf,
   INTERNAL_STREAM_STATES,
-  initialOffsetOf,
   type Metadata,
   type QueueRecord,
 } from '@warren/model'
@@ -30,7 +28,7 @@ import type { StreamLog, StreamTracking } from '@warren/storage'
 import { PARENT_END_STATE } from './consuming/parent-gate.ts'
 import { GROUP_STATE_PREFIX, type GroupState } from './groups/group-store.ts'
 import { epochIdOf } from './leader/stream-leader.ts'
-import { offsetFloorEntry } from './protocol/offset-gaps.ts'
+import { initialOffsetOf, offsetFloorEntry } from './protocol/offset-gaps.ts'
 import type { StreamNode } from './replica/stream-node.ts'
 
 /** Deleting an absent state changes nothing, but keeps the chunk from being empty (PROMOTED-2). */
@@ -48,16 +46,11 @@ export function isResetDue(metadata: Metadata, record: QueueRecord, log: StreamL
   if (log.endIndex === 0) {
     // An empty log has no positions, but needs its floor. STREAM-9 allows a first chunk while it is the only replica.
     const isInherited = historyPointOf(metadata, record.uid).index < promotedAt
-    return isInherited && skipsOffsets(metadata) && completeReplicas(record).length === 1
+    return isInherited && completeReplicas(record).length === 1
   }
 
   const epochStarts = log.epochs.map(({ epoch }) => historyPointOf(metadata, epoch))
   return !epochStarts.some((start) => start.index >= promotedAt && metadata.includes(start))
-}
-
-/** An older node would count the skipped offsets as messages. */
-function skipsOffsets({ featureFlags }: Metadata): boolean {
-  return hasCapability(featureFlags, 'skipsLostOffsets')
 }
 
 /** PROMOTED-1. Appends nothing if `isWanted` has turned false while the log was read. */
@@ -76,8 +69,8 @@ export async function resetPositions(
   const deleted = entries.filter((entry) => isDeletedOffset(entry, log.tracking)).map(({ name }) => name)
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
-  const initialOffset = initialOffsetOf(record, metadata.featureFlags)
-  if (skipsOffsets(metadata)) builder.track(offsetFloorEntry(log, metadata.sites, 'promotion', initialOffset)) // OFFSETGAP-1
+  const initialOffset = initialOffsetOf(record)
+  builder.track(offsetFloorEntry(log, metadata.sites, 'promotion', initialOffset)) // OFFSETGAP-1
   log.append(builder, epochIdOf(record))
 
   const offsets = entries.filter(({ kind }) => kind === 'offset').length

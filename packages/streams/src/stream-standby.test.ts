@@ -108,7 +108,7 @@ describe('a standby replica', () => {
   })
 
   test("applies retention, and starts over behind the leader's", async () => {
-    const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
     const sites = await StreamSites.open('as', { settings })
     await sites.publish(large(10, 1_000))
     await sites.seconds(2)
@@ -128,7 +128,7 @@ describe('a standby replica', () => {
     ['behind the retention', { segmentBytes: 1_000, bytesMax: 3_000 }, '4 5'],
     ['after deletions may have been compacted', { compactionKey: 'key' }, 'old 0 1 2 3 4 5'],
   ])('starts over %s only when the lag is invalid (STANDBY-STREAM-9)', async (_, stream, copied) => {
-    const settings = { type: 'stream', stream: { segmentBytes: MIB, ...stream } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: MIB, ...stream } }
     const sites = await StreamSites.open('as', { settings })
     await sites.publish(['old'])
     await sites.stop('s')
@@ -149,7 +149,7 @@ describe('a standby replica', () => {
   })
 
   test('leaves the lag valid when its first copy starts behind the retention', async () => {
-    const settings = { type: 'stream', stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
     const sites = await StreamSites.open('a', { settings })
     await sites.publish(large(6, 1_000))
     await sites.seconds(2)
@@ -189,12 +189,10 @@ describe('a mark', () => {
   test('waits for the inherited log, which an earlier leader may have confirmed (STANDBY-STREAM-4)', async () => {
     const sites = await StreamSites.open('abs', WITH_MIRROR)
     await sites.stop('s')
-    await sites.publish(['one'])
-    await sites.stop('a')
     await sites.stop('b')
+    await sites.publish(['one'])
     await sites.elect('a')
     await sites.start('s')
-    await sites.start('a')
     const asked = await sites.mark()
     expect(asked.report).toBeUndefined()
 

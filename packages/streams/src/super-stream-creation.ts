@@ -23,8 +23,6 @@ import {
 } from '@warren/kernel'
 import {
   type Command,
-  declarer,
-  exchangeDeclarer,
   historyPointOf,
   type Metadata,
   PARTITION_ORDER_ARGUMENT,
@@ -83,7 +81,7 @@ export async function createSuperStream(host: SuperStreamHost, spec: NewPartitio
     autoDelete: false,
     internal: false,
     arguments: [{ name: SUPER_STREAM_ARGUMENT, value: bool(true) }],
-    ...(user === undefined ? {} : exchangeDeclarer(metadata.featureFlags, user)),
+    ...(user === undefined ? {} : { user }),
   })
   if (!exchange.ok) return exchange
   if (!exchange.value.changed) return awaitConcurrentCreation(host, spec).then(() => taken)
@@ -234,7 +232,7 @@ function declarationsOf(
     arguments: streamArguments,
     leader: leaders[index] ?? host.nodeId,
     mirrors: [],
-    ...(user === undefined ? {} : declarer(metadata.featureFlags, user)),
+    ...(user === undefined ? {} : { user }),
   }))
 }
 

@@ -6,7 +6,7 @@ import { SlowPeers } from '@warren/broker'
 import type { ProposeDone } from '@warren/cluster'
 import { ChunkBuilder, chunkBytes, chunkEndOffset, EntryCursor, type TrackingEntry } from '@warren/codec'
 import { SILENT_LOG } from '@warren/kernel'
-import type { Command, QueueRecord } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, type QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
@@ -81,7 +81,7 @@ export function streamRecord(more = {}) {
     syncSet: ['a', 'b', 'c'],
     quorum: [],
     parted: [],
-    settings: { type: 'stream', stream: { segmentBytes: 1_000_000 } },
+    settings: { type: 'stream', stream: { segmentBytes: 1_000_000 }, values: {} },
     ...more,
   })
 }
@@ -160,7 +160,8 @@ export function fakeNode() {
       reachable: (node: string) => !stopped.has(node),
       current: {
         sites: {},
-        featureFlags: new Set<string>(),
+        featureFlags: new Set(FEATURE_FLAG_NAMES),
+        includes: () => true,
         member: (node: string) => ({ running: !stopped.has(node) }),
       },
     },

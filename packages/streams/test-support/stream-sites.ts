@@ -4,7 +4,7 @@ import { type MarkReport, StandbySyncRate, type StreamPluginHost, Turn } from '@
 import type { MetadataAccess } from '@warren/cluster'
 import { ChunkBuilder, type TrackingEntry } from '@warren/codec'
 import { type Log, present, RefusalRecorder, SILENT_LOG } from '@warren/kernel'
-import { INITIAL_SITES } from '@warren/model'
+import { FEATURE_FLAG_NAMES, INITIAL_SITES } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { type Fake, fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { StreamGroups } from '../src/groups/stream-groups.ts'
@@ -39,7 +39,7 @@ export class StreamSites {
   readonly #metadata = {
     appliedIndex: 100_000,
     sites: INITIAL_SITES,
-    featureFlags: new Set<string>(),
+    featureFlags: new Set(FEATURE_FLAG_NAMES),
     queueByUid: (uid: number) => this.records.get(uid),
     streams: () => this.records.values(),
     member: () => ({ running: true, incarnation: 1, returns: 0 }),

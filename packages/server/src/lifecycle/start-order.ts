@@ -32,7 +32,7 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import { hasCapability, type MemberRecord, type Metadata } from '@warren/model'
+import type { MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
   CopyRegistry,
@@ -229,7 +229,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const registry = await openCopyRegistry(options, metadata, onStop)
   let queueWrites = (): number => 0
   const brokerOptions = { ...options, ...options.brokerTime, data: metadata.guardLanes(options.data) }
-  const storage = await openStreams(brokerOptions, metadata, onStop, () => queueWrites())
+  const storage = await openStreams(brokerOptions, onStop, () => queueWrites())
   const diskRecovery = new DiskRecovery(metadata, storage.store, { ...options, log: log.scope('storage') })
   await diskRecovery.checkMarkers(startIndex)
   const savedStreams = new SavedStreams({
@@ -370,15 +370,9 @@ async function openCopyRegistry(
   return registry
 }
 
-async function openStreams(
-  options: CoreOptions,
-  service: MetadataService,
-  onStop: OnStop,
-  queueWrites: () => number,
-): Promise<StreamOptions> {
+async function openStreams(options: CoreOptions, onStop: OnStop, queueWrites: () => number): Promise<StreamOptions> {
   const { disk, crc32, clock, timers, log, onFailure } = options
-  const mayReverseTime = (): boolean => hasCapability(service.current.featureFlags, 'reversesChunkTimes')
-  const ports = { disk, crc32, clock, mayReverseTime, log: log.scope('storage'), onFailure }
+  const ports = { disk, crc32, clock, log: log.scope('storage'), onFailure }
   const storage = await openStreamStorage({ ...options.streams, ...ports, sharing: { timers, queueWrites } })
   onStop('stream logs', async () => {
     await storage.released.close()

@@ -170,9 +170,7 @@ export class SegmentedLog implements StreamLog {
   nextTimeMs(timeMs: number): number {
     const { lastTimeMs } = this
     if (timeMs >= lastTimeMs) return timeMs
-    return lastTimeMs - timeMs > CLOCK_TOLERANCE_MS && this.#core.directory.shared.mayReverseTime()
-      ? timeMs
-      : lastTimeMs
+    return lastTimeMs - timeMs > CLOCK_TOLERANCE_MS ? timeMs : lastTimeMs
   }
 
   append(builder: ChunkBuilder, epoch: number): Buffer {

@@ -332,9 +332,8 @@ describe('memory', () => {
 })
 
 describe("a claim of a publisher's name", () => {
-  function claiming(hasFeatureFlag = true) {
+  function claiming() {
     const parts = setUp()
-    parts.node.metadata.current.featureFlags = { has: () => hasFeatureFlag }
     const claim = () => {
       const claimant = { claimed: vi.fn(), fenced: vi.fn() }
       return { ...claimant, release: parts.producer.claim('p', claimant) }
@@ -347,8 +346,8 @@ describe("a claim of a publisher's name", () => {
     return { ...parts, claim, batchOf }
   }
 
-  test.each([true, false])('covers only the entries until its release (feature flag: %s)', (hasFeatureFlag) => {
-    const { append, claim, batchOf, sent } = claiming(hasFeatureFlag)
+  test('covers only the entries until its release', () => {
+    const { append, claim, batchOf, sent } = claiming()
     append('before', 'p', 1)
     const { release } = claim()
     append('during', 'p', 2)
@@ -357,9 +356,8 @@ describe("a claim of a publisher's name", () => {
 
     expect(batchOf('before').claim).toBeUndefined()
     expect(batchOf('during').claim).toBeDefined()
-    expect(batchOf('during').isClaimUnstored, 'PUBLISHER-3').toBe(hasFeatureFlag ? undefined : true)
     expect(batchOf('after').claim).toBeUndefined()
-    expect(sent.flatMap(({ chunk }) => chunkTracking(chunk))).toHaveLength(hasFeatureFlag ? 1 : 0)
+    expect(sent.flatMap(({ chunk }) => chunkTracking(chunk))).toHaveLength(1)
   })
 
   test('fences the earlier claim of this node, whose release and answer then have no effect', () => {

@@ -24,7 +24,7 @@ import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDo
 import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
-import { awaitsReturn, hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
+import { awaitsReturn, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
 import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
@@ -60,8 +60,6 @@ interface SentBatch extends OutgoingBatch {
 
 interface Claim {
   readonly id: string
-  /** False if an older node, which would ignore the claim, could lead the stream when it was made. */
-  readonly isStored: boolean
   readonly claimant: PublisherClaimant
 }
 
@@ -225,21 +223,19 @@ export class StreamProducer {
 
   /** As `Stream.claimPublisher`. */
   claim(name: string, claimant: PublisherClaimant): () => void {
-    const { nodeId, incarnation, metadata, network, clock } = this.#node
+    const { nodeId, incarnation, clock } = this.#node
     while (this.#claims.has(name)) this.#fence(name) // A fenced client may claim the name again during the call.
     this.seal()
 
     this.#claimCount += 1
-    const isStored = hasCapability(metadata.current.featureFlags, 'storesPublisherClaims')
-    const claim = { id: `${nodeId} ${incarnation} ${this.#claimCount}`, isStored, claimant }
+    const claim = { id: `${nodeId} ${incarnation} ${this.#claimCount}`, claimant }
     this.#claims.set(name, claim)
     this.#claimDeadlinesMs.set(claim, clock.nowMs() + LEADERLESS_MS_MAX)
     const done: StreamDone<void> = (result) => {
       if (this.#claimDeadlinesMs.delete(claim)) claimant.claimed(result)
     }
     const state = { kind: 'state', name: INTERNAL_STREAM_STATES.publisherClaim + name, value: claim.id } as const
-    if (isStored) this.track([state], done, undefined)
-    else network.later(() => done(ok(undefined)))
+    this.track([state], done, undefined)
 
     return () => {
       if (this.#claims.get(name) === claim) this.#dropClaim(name, claim)
@@ -397,7 +393,6 @@ export class StreamProducer {
       oldest,
       publisher,
       claim: claim?.id,
-      isClaimUnstored: claim?.isStored === false ? true : undefined,
       ids,
       user,
     }

@@ -25,8 +25,7 @@ function setUp() {
   }
   const partitions = [...'pqr'].map((name) => ({ name }))
   const router = { partitionsOf: vi.fn(() => partitions) }
-  const featureFlags = { has: () => true }
-  const metadata = { router, featureFlags, queueByUid: () => ({}), queue: (_vhost, name) => streams[name].record }
+  const metadata = { router, queueByUid: () => ({}), queue: (_vhost, name) => streams[name].record }
   const requests = []
   const claims = []
   const groups = {

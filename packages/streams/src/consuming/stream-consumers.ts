@@ -11,7 +11,7 @@ import type {
   StreamDone,
 } from '@warren/broker'
 import { fail, ok, type QueueUid, type Result } from '@warren/kernel'
-import { hasCapability, type MetadataEvent } from '@warren/model'
+import type { MetadataEvent } from '@warren/model'
 import type { MemoryRefusal } from '@warren/resources'
 import { SubBatchCache } from '../access/sub-batch-cache.ts'
 import type { ConsumerDependencies, GroupOptions, StreamConsumeOptions } from './consume-options.ts'
@@ -135,10 +135,7 @@ export class StreamConsumers {
    * a group stores nothing, and so has no part.
    */
   settlementsOf(outcomes: ReadonlyMap<number, SettleOutcome>): ReadonlyMap<QueueUid, readonly GroupSettlement[]> {
-    const { featureFlags } = this.#dependencies.metadata.current
     const parts = new Map<QueueUid, GroupSettlement[]>()
-    if (!hasCapability(featureFlags, 'commitsAtomically') || !hasCapability(featureFlags, 'commitsGroupAcks'))
-      return parts
     const feeds = new Map<GroupFeed, Map<number, SettleOutcome>>()
     for (const [index, outcome] of outcomes) {
       const delivery = this.#deliveries.get(index)

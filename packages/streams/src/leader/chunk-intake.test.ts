@@ -318,9 +318,8 @@ describe('offsets and states', () => {
 
 describe('at the limit of names', () => {
   /** Retention has passed the offsets n0 and n1. */
-  function full(flags = ['warren_0.6.0']) {
+  function full() {
     const parts = setUp()
-    for (const flag of flags) parts.node.metadata.current.featureFlags.add(flag)
     parts.intake.track(offsets(2))
     parts.intake.seal()
     parts.tracking.offsets.unlisted = 65_534
@@ -342,13 +341,6 @@ describe('at the limit of names', () => {
 
     expect(store([offset('a', 60n), offset('b', 60n)])).toBe(true)
     expect(store([offset('c', 60n)])).toBe(false)
-  })
-
-  test('nothing is dropped before the feature flag is enabled', () => {
-    const { intake, store } = full([])
-
-    expect(store([offset('new', 60n)])).toBe(false)
-    expect([...intake.tracking.offsets.keys()]).toEqual(['n0', 'n1'])
   })
 
   test('obsolete offsets also make room when the memory for names is used up', () => {

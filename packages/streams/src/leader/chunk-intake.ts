@@ -21,7 +21,7 @@ import {
   type TrackingEntry,
 } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import { hasCapability, INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
+import { INTERNAL_PUBLISHERS, INTERNAL_STREAM_STATES } from '@warren/model'
 import type { Account } from '@warren/resources'
 import { memoryRefusalText } from '@warren/resources'
 import type { StreamTracking } from '@warren/storage'
@@ -236,9 +236,7 @@ export class ChunkIntake {
     return excess <= 0 ? excess : excess - countForgottenPages((name) => states.get(name))
   }
 
-  /** An older leader would take a consumer whose offset was dropped for a new one. */
   #dropObsolete(count: number): number {
-    if (!hasCapability(this.#node.metadata.current.featureFlags, 'dropsObsoleteOffsets')) return 0
     const dropped = this.#obsolete.drop(count)
     if (dropped > 0) this.seal() // The next count of the names then reflects the deletions.
     return dropped

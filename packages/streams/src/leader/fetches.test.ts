@@ -10,7 +10,8 @@ function setUp() {
   const replica = scriptedReplica(CHUNK)
   const fetches = new Fetches(replica, network)
   const answers = []
-  const fetch = (from: string, offset: number) => fetches.add(from, offset, (_result, bytes) => answers.push(bytes), 0)
+  const fetch = (from: string, offset: number) =>
+    fetches.add(from, offset, (_result, bytes) => answers.push(bytes), 0, Infinity)
   return { network, replica, fetches, answers, fetch }
 }
 

@@ -25,7 +25,7 @@ export class Fetches {
   }
 
   /** The reply is `Fetched`, with chunks as its bytes. The reader's node limits the large chunks that it asks for. */
-  add(from: NodeId, offset: number, reply: Reply, nowMs: number, bytesMax = Number.POSITIVE_INFINITY): void {
+  add(from: NodeId, offset: number, reply: Reply, nowMs: number, bytesMax: number): void {
     let largeBytes: number | undefined
     const fits = (bytes: number): boolean => {
       if (bytes > bytesMax) largeBytes = bytes

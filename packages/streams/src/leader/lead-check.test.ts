@@ -29,13 +29,13 @@ function setUp(own, record = {}) {
 }
 
 test.each([
-  ['a verified log leads without asking', verified(5), ''],
-  ['an unverified log asks the other replicas', cut(5), 'bc'],
-])('%s', (_, own, expected) => {
+  ['a verified', verified(5)],
+  ['an unverified', cut(5)],
+])('%s log asks the other replicas before it leads', (_, own) => {
   const { check, lead, asked } = setUp(own)
   check.run()
-  expect(asked()).toBe(expected)
-  expect(lead).toHaveBeenCalledTimes(expected === '' ? 1 : 0)
+  expect(asked()).toBe('bc')
+  expect(lead).not.toHaveBeenCalled()
 })
 
 test.each([
@@ -107,7 +107,6 @@ test.each([
   ['may never have had a file', lost(0), []],
 ])('the only replica of a stream %s (RESORT-11)', (_, own, proposed) => {
   const { node, check, lead } = setUp(own, { epoch: 2, mirrors: [], syncSet: ['a'], quorum: ['a'] })
-  node.metadata.current.featureFlags.add('warren_0.5.0')
 
   check.run()
 
@@ -121,7 +120,6 @@ test('LEAD-5: refusals and timeouts do not replace the comparison with a second 
     quorum: ['a', 'b', 'c'],
     parted: ['b', 'c'],
   })
-  node.metadata.current.featureFlags.add('warren_0.6.0')
   Object.assign(node.metadata.current, { includes: () => true })
   node.network.unreachable.add('c')
   node.metadata.reachable = (id) => id !== 'c'

@@ -8,9 +8,9 @@
 
 import { ChunkBuilder } from '@warren/codec'
 import { fail, type NodeId, ok } from '@warren/kernel'
-import { historyPointOf, initialOffsetOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
+import { historyPointOf, isRestoreSource, type Metadata, type QueueRecord } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
-import { offsetFloorEntry } from '../protocol/offset-gaps.ts'
+import { initialOffsetOf, offsetFloorEntry } from '../protocol/offset-gaps.ts'
 import { type LogShape, NO_BYTES, type RestoreQuestion, shapeOf } from '../protocol/stream-messages.ts'
 import type { Reply } from '../protocol/stream-network.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
@@ -155,8 +155,8 @@ export class LogRestore {
     const isUnused = hasSource && log.endIndex === 0 && this.#record.restoreCause?.kind === 'logLoss'
     if (!isUnused && log.epochs.at(-1)?.epoch !== epoch) {
       const builder = new ChunkBuilder()
-      const { sites, featureFlags } = this.#node.metadata.current
-      builder.track(offsetFloorEntry(log, sites, 'restore', initialOffsetOf(this.#record, featureFlags)))
+      const { sites } = this.#node.metadata.current
+      builder.track(offsetFloorEntry(log, sites, 'restore', initialOffsetOf(this.#record)))
       log.append(builder, epoch)
     }
   }

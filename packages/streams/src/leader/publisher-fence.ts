@@ -5,8 +5,8 @@
  * has the claim under which it was sealed. The sequence that a publisher reads after its claim is therefore final.
  * PUBLISHER-2 An answer stands for all earlier batches of its node, and may get lost. So every answer names the node's fenced
  * claims, until the node has no unanswered batch of them.
- * PUBLISHER-3 After a rolling upgrade, every connected publisher is older than the feature flag, and its claim is not in
- * the log. Such a claim is valid until the log has another.
+ * PUBLISHER-3 A node of 0.7.0 can have a publisher that connected before the cluster stored claims, so the log does not have
+ * its claim. Such a claim is valid until the log has another.
  */
 
 import type { TrackingEntry } from '@warren/codec'

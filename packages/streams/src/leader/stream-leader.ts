@@ -31,16 +31,9 @@ import type { CatchUpWindow, CommitPoint, TimedLeader } from '@warren/broker'
 import { ackTimeoutMs, keepsProgress, proposeWith, SyncSetChanges } from '@warren/broker'
 import type { ChunkBuilder } from '@warren/codec'
 import { assert, type Epoch, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import {
-  completeReplicas,
-  initialOffsetOf,
-  isBelowMinimum,
-  isStandbyOf,
-  type QueueRecord,
-  standbysOf,
-} from '@warren/model'
+import { completeReplicas, isBelowMinimum, isStandbyOf, type QueueRecord, standbysOf } from '@warren/model'
 import type { StreamLog } from '@warren/storage'
-import { firstOffsetOf, gapEntry, gapsOf, nextOffsetOf } from '../protocol/offset-gaps.ts'
+import { firstOffsetOf, gapEntry, gapsOf, initialOffsetOf, nextOffsetOf } from '../protocol/offset-gaps.ts'
 import type { ToLeader } from '../protocol/stream-messages.ts'
 import type { LocalReplica } from '../replica/local-replica.ts'
 import type { StreamNode } from '../replica/stream-node.ts'
@@ -143,12 +136,12 @@ export class StreamLeader implements TimedLeader {
   get nextOffset(): number {
     const offset = nextOffsetOf(this.log)
     if (offset > 0) return offset
-    return initialOffsetOf(this.record, this.#node.metadata.current.featureFlags) || this.#firstOffset
+    return initialOffsetOf(this.record) || this.#firstOffset
   }
 
   /** For operators and clients: the log's first offset, behind the gap that precedes an initial offset (OFFSETGAP-5). */
   get firstMessageOffset(): number {
-    const initialOffset = initialOffsetOf(this.record, this.#node.metadata.current.featureFlags)
+    const initialOffset = initialOffsetOf(this.record)
     const [start, end] = this.replica.committed.gaps?.[0] ?? []
     return start === 0 && end === initialOffset ? Math.max(this.log.firstOffset, end) : this.log.firstOffset
   }

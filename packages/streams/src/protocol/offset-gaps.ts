@@ -14,7 +14,7 @@
  */
 import { mergeRanges, type OffsetRange } from '@warren/broker'
 import type { TrackingEntry } from '@warren/codec'
-import { historyPointOf, INTERNAL_STREAM_STATES, type Metadata, type QueueRecord } from '@warren/model'
+import { historyPointOf, INTERNAL_STREAM_STATES, type Metadata, type QueueRecord, valuesOf } from '@warren/model'
 import type { StreamLog, StreamTracking } from '@warren/storage'
 
 /** Every gap is at least half of this: 29 days at 100,000 messages a second. Offsets have space for 9,000 steps. */
@@ -74,4 +74,9 @@ export function gapsOf({ states }: Pick<StreamTracking, 'states'>): readonly Off
     ([, start, end]): OffsetRange => [Number(start), Number(end)],
   )
   return mergeRanges(0, gaps.slice(-GAPS_MAX))
+}
+
+/** The offset of the first message, for a stream that has never had one (OFFSETGAP-5). */
+export function initialOffsetOf({ settings }: QueueRecord): number {
+  return valuesOf(settings).initialOffset ?? 0
 }

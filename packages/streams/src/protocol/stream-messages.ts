@@ -25,8 +25,8 @@ export interface NodePeriod {
 export interface Batch {
   readonly kind: 'batch'
   readonly incarnation: number
-  /** The node's count of returns when the batch was sealed. Older versions omit it. */
-  readonly returns?: number
+  /** The node's count of returns when the batch was sealed. */
+  readonly returns: number
   /** Increases with each batch of this incarnation for this stream. */
   readonly sequence: number
   /** The sequence of the oldest batch that had no answer when this one was sealed. */
@@ -35,7 +35,7 @@ export interface Batch {
   readonly publisher: string
   /** The claim of the publisher's name that the entries need (PUBLISHER-1), if any. */
   readonly claim?: string | undefined
-  /** The claim is older than the feature flag, so the log does not have it (PUBLISHER-3). */
+  /** Only from a node of 0.7.0: the log does not have the claim (PUBLISHER-3). */
   readonly isClaimUnstored?: true | undefined
   /** The publisher's ascending u64 ids, one for each entry, in base64. */
   readonly ids: string
@@ -54,7 +54,7 @@ export interface Usage {
 
 export type LeaderQuestion =
   | { readonly kind: 'statistics' | 'status' | 'tracking' | 'compact' | 'logShape' }
-  /** `KeyWatches`. Both need `WARREN_0_5`. */
+  /** `KeyWatches`. */
   | { readonly kind: 'beginKeyWatch'; readonly header?: string | undefined; readonly savedEnd: number }
   | { readonly kind: 'endKeyWatch' }
   | { readonly kind: 'tracked'; readonly of: 'sequence' | 'offset'; readonly name: string }
@@ -62,11 +62,10 @@ export type LeaderQuestion =
   | { readonly kind: 'timeAt' | 'truncate'; readonly offset: number }
   | Fetch
 
-/** An older leader ignores `bytesMax`, and an older node omits it. */
 export interface Fetch {
   readonly kind: 'fetch'
   readonly offset: number
-  readonly bytesMax?: number
+  readonly bytesMax: number
 }
 
 /** The answer to a fetch. It has no chunks if the first one is larger than the fetch has allowed. */
@@ -81,7 +80,7 @@ export type NodeQuestion =
   | { readonly kind: 'intactChunks'; readonly firstIndex: number; readonly endIndex: number }
   | RestoreQuestion
 
-/** From the leader of a restoring stream to a standby replica. They need `WARREN_0_5`. */
+/** From the leader of a restoring stream to a standby replica. */
 export type RestoreQuestion =
   | { readonly kind: 'restoreShape' }
   | { readonly kind: 'restoreChunks'; readonly fromIndex: number; readonly skipsDamage: boolean }

@@ -1,3 +1,4 @@
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { CorruptLogError } from '@warren/storage'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, fakeNode, promisesSettled, streamRecord, textsOf } from '../../test-support/stream-fakes.ts'
@@ -85,7 +86,7 @@ describe('after a start', () => {
     [['a', 'b', 'c'], []],
   ])('a log that is behind, with the complete replicas %j, gets the marks %j (LEAD-6)', async (syncSet, marks) => {
     const { node, replica, calls } = await opened()
-    node.metadata.current.featureFlags = new Set(['warren_0.6.0'])
+    node.metadata.current.featureFlags = new Set(FEATURE_FLAG_NAMES)
     replica.update(streamRecord({ syncSet, parted: ['c'].filter((id) => !syncSet.includes(id)) }))
     await replica.unverifyIfBehind({ confirmableIndex: 11 })
     expect(calls).toEqual(marks)

@@ -1,7 +1,7 @@
 /**
  * Records which entries of a chunk came from named publishers, and with which ids, so that salvage can recognise the
  * messages that both sides of a partition have stored. The record is the value of an ordinary state in the chunk's
- * trailer, which older versions store without reading it. Compaction removes it.
+ * trailer. Compaction removes it.
  */
 import { type ChunkCrc32, chunkTracking, type EntryCursor, type TrackingEntry } from '@warren/codec'
 import { INTERNAL_STREAM_STATES, parseJson } from '@warren/model'

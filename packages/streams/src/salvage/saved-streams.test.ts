@@ -22,7 +22,6 @@ async function setUp({ mode = 'keep', header = {}, disk = new MemoryDisk(), ...i
 
   const registry = {
     self: 'a',
-    isEnabled: true,
     add: vi.fn(),
     declared: async () => {},
     decisionOn: () => state.decision && { action: state.decision },
@@ -200,7 +199,6 @@ describe('settling with the other nodes', () => {
   })
 
   test.each([
-    ['the registry is disabled', ({ registry }) => Object.assign(registry, { isEnabled: false })],
     ['the node has stopped', ({ saved }) => saved.stop()],
     ['the log is being saved', ({ diverged }) => diverged.whileSaving(7, () => new Promise(() => {}))],
   ])('does not begin if %s', async (_, event) => {

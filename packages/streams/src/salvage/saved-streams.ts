@@ -218,13 +218,13 @@ export class SavedStreams implements CopySource, RepublishGate {
   }
 
   #settleDue(): void {
-    const { diverged, registry } = this.#options
+    const { diverged } = this.#options
     if (this.#settling !== undefined || this.#isStopped) return
 
     const due: SavedSet[] = []
     for (const set of diverged.sets.all()) {
       const awaitsOperator = this.#isKept(set) || this.#needsForce(set)
-      const isShared = registry.isEnabled && (set.isUnnamed || awaitsOperator || this.#decisionOn(set) !== undefined)
+      const isShared = set.isUnnamed || awaitsOperator || this.#decisionOn(set) !== undefined
       if (!isShared || diverged.isSaving(set.stream.uid)) continue
       const progress = this.#progressOf(set)
       progress.ticksLeft -= 1

@@ -1,5 +1,4 @@
 import { ok } from '@warren/kernel'
-import { SALVAGE_DEDUPLICATION } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, FakeStream, fakeNode, idsOf, promisesSettled, subBatch } from '../../test-support/stream-fakes.ts'
 import { idRun, idRunsEntry } from './publisher-ids.ts'
@@ -31,8 +30,9 @@ function setUp(gate = undefined) {
       appended.push(`${publisher.slice(12)} ${source.readBigUInt64BE(idAt)}`),
     confirm: vi.fn((tracker) => tracker.partDone()),
   })
-  const metadata = { featureFlags: new Set([SALVAGE_DEDUPLICATION.name]), includes: () => false }
-  const republisher = new StreamRepublisher({ ...node, gate, diverged, metadata: () => metadata, find: () => stream })
+  const metadata = { includes: () => false }
+  const leader = { find: () => stream, askLeader: (_stream, _question, done) => done(ok(true)) }
+  const republisher = new StreamRepublisher({ ...node, gate, diverged, metadata: () => metadata, ...leader })
   return {
     node,
     files,
@@ -74,15 +74,11 @@ describe('entries', () => {
     ])
   })
 
-  test.each(['the file has no fork', 'the feature flag is disabled'])(
-    'are sent as by older versions if %s',
-    async (reason) => {
-      const { metadata, save, tick } = setUp()
-      save('7-a', named(4, 1), reason === 'the file has no fork' ? { fork: undefined } : {})
-      if (reason === 'the feature flag is disabled') metadata.featureFlags.clear()
-      expect(await tick()).toEqual(['1 4'])
-    },
-  )
+  test('are sent without their ids if the file has no fork', async () => {
+    const { save, tick } = setUp()
+    save('7-a', named(4, 1), { fork: undefined })
+    expect(await tick()).toEqual(['1 4'])
+  })
 
   test("above the sequence are sent in the publisher's name, and again if the stream lacks them (REPUBLISH-2)", async () => {
     const { sequences, stream, save, tick } = setUp()

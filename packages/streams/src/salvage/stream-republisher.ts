@@ -13,7 +13,7 @@
 import type { Stream, StreamDone } from '@warren/broker'
 import { type ChunkCrc32, checkChunk, chunkBytes, chunkEpoch, EntryCursor } from '@warren/codec'
 import { type Clock, errorMessage, type Log, type Timers } from '@warren/kernel'
-import { hasCapability, INTERNAL_PUBLISHERS, type Metadata, type QueueRecord } from '@warren/model'
+import { INTERNAL_PUBLISHERS, type Metadata, type QueueRecord } from '@warren/model'
 import {
   type Contents,
   NO_EFFECTS,
@@ -213,12 +213,11 @@ export class StreamRepublisher {
 
   /** Returns the plan that the stream has confirmed, or the reason why the file stays. */
   async #send(searches: Searches, saved: SavedFile): Promise<FilePlan | string> {
-    const { askLeader, metadata } = this.#options
+    const { askLeader } = this.#options
     const { stream } = searches
     const plan = await planFile(searches, saved)
     const header = stream.record.settings.stream?.compactionKey
-    const needsWatch = isLimited(stream) && hasCapability(metadata().featureFlags, 'coordinatesRepublishing')
-    if (typeof plan === 'string' || !needsWatch) return carryOut(plan, searches, saved, '')
+    if (typeof plan === 'string' || !isLimited(stream)) return carryOut(plan, searches, saved, '')
 
     // WATCH-1. The first plan has done the long search, so the watch is short.
     const isWatching = await ask<boolean>((done) =>
@@ -257,10 +256,10 @@ export class StreamRepublisher {
     return chunks
   }
 
-  /** Until all members have the feature flag, every entry is sent as the older versions send it. */
+  /** A file without a fork is sent without publisher ids, as the release that saved it may have begun to send it. */
   #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
-    const { crc32, metadata } = this.#options
-    const deduplicates = fork !== undefined && hasCapability(metadata().featureFlags, 'deduplicatesSalvage')
+    const { crc32 } = this.#options
+    const deduplicates = fork !== undefined
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
     const entries: SavedEntry[] = []

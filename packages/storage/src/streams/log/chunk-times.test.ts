@@ -5,12 +5,12 @@ const START_MS = 1.6e12
 const YEAR_MS = 365 * 86_400_000
 
 /** Each row is a message and the error of the clock when it is written. The messages are 10 s apart, and share a batch. */
-async function written(rows, settings = {}, mayReverseTime = () => true) {
+async function written(rows, settings = {}) {
   const time = { nowMs: 0, errorMs: 0 }
   const clock = { nowMs: () => time.nowMs, wallMs: () => START_MS + time.nowMs + time.errorMs }
   const site = new TestStore()
   const open = async () => {
-    const store = await site.open({ clock, mayReverseTime })
+    const store = await site.open({ clock })
     return { store, log: await store.openLog('1', { segmentBytes: 100_000, ...settings }) }
   }
   const first = await open()
@@ -87,9 +87,4 @@ test('a deletion from a clock that was behind is kept for the readers', async ()
   const { log } = await written(Object.entries({ 'a=1': 0, 'a=': -YEAR_MS, 'b=1': 0 }), { compaction: { keyOf } })
   await log.compact()
   expect(await readAll(log)).toEqual(['1 a=', '2 b=1'])
-})
-
-test('times only grow while a replica may be of an older version', async () => {
-  const { log } = await written(around(YEAR_MS), {}, () => false)
-  expect(log.lastTimeMs).toBe(START_MS + 10_000 + YEAR_MS)
 })

@@ -20,7 +20,6 @@ export class SharedResources {
   readonly crc32: Crc32
   readonly clock: Clock
   readonly log: Log
-  readonly mayReverseTime: () => boolean
   readonly indexIntervalBytes: number
   readonly compactionKeyBytes: number
   /** A job that holds a write slot may wait for a read slot, but not the other way round. */
@@ -44,7 +43,6 @@ export class SharedResources {
     this.crc32 = options.crc32
     this.clock = options.clock
     this.log = options.log
-    this.mayReverseTime = options.mayReverseTime ?? (() => false)
     this.indexIntervalBytes = options.indexIntervalBytes ?? 64 * 1024
     this.compactionKeyBytes = options.compactionKeyBytes ?? 32 * MIB
     const threads = options.threads ?? THREADS

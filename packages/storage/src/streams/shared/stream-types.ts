@@ -22,8 +22,6 @@ export interface StreamStoreOptions {
   readonly readBytes?: number
   /** The memory for the keys of one compaction pass. The default is 32 MiB. */
   readonly compactionKeyBytes?: number
-  /** Whether all replicas can store a chunk with an earlier time than the one before it. The default is false. */
-  readonly mayReverseTime?: () => boolean
   /** Called at most once, after a failed write or sync. Nothing becomes durable afterwards, so the node must stop. */
   onFailure(error: Error): void
 }
