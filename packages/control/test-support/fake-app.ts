@@ -279,5 +279,5 @@ export class FakeApp implements AppControl {
 }
 
 async function noneSaved() {
-  return ok({ entries: [], unanswered: [], isRepublishing: false })
+  return { entries: [], unanswered: [], isRepublishing: false }
 }

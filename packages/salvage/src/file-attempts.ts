@@ -4,7 +4,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type Clock, type Log, type NodeId, type Timers } from '@warren/kernel'
-import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import type { Crc32 } from '@warren/storage'
 import { findStored, uncomparedRuns } from './compare-file.ts'
 import { askClearedHorizon, NO_HORIZON } from './copies/cleared-horizon.ts'
@@ -95,12 +95,7 @@ export class FileAttempts {
     const entry = { title, facts: limitedTo(facts, share) }
     const horizonMs = queue === undefined ? NO_HORIZON : (await askClearedHorizon(this.#options, queue))?.horizonMs
     const preview = await previewFile({ ...this.#options, entry, queue, obstacle, planned, horizonMs, isForced })
-
-    // A leader of an older version records no cleared topics.
-    const isUnchecked =
-      queue?.name === MQTT_RETAINED_QUEUE &&
-      !hasCapability(this.#options.metadata.current.featureFlags, 'recordsClearedTopics')
-    return { ...preview, declares, mayRestoreKeys: preview.mayRestoreKeys || isUnchecked }
+    return { ...preview, declares }
   }
 
   #isDeclarable(facts: SalvageFileFacts): boolean {
@@ -141,11 +136,10 @@ export class FileAttempts {
     const isKept = this.isKept(tracked)
     const isAutomatic = !this.isShared(tracked)
     if (this.decisionOn(tracked) === 'discard') return this.#delete(tracked, 'salvage: discarded saved messages')
-    if (isKept && !registry.isEnabled) return { kind: 'waiting', reason: '' }
 
     // SALVAGE-3, SALVAGE-6
     const isCompared = !this.#isExposed(tracked) && (await this.#compare(tracked))
-    const duty = await registry.dutyFor(this.#host.copyOf(tracked), { isAutomatic, olderPeers: this.#peers })
+    const duty = await registry.dutyFor(this.#host.copyOf(tracked), { isAutomatic })
     if (duty.kind === 'resolved')
       return this.#delete(tracked, 'salvage: no saved message needs republishing: deleted this copy')
     if (duty.kind === 'waiting') return duty

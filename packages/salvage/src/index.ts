@@ -6,7 +6,6 @@ export {
   type SavedEntry,
   type SavedList,
   SavedMessages,
-  type SavedOutcome,
   type SavedSelection,
 } from './copies/saved-messages.ts'
 export { parseSalvageFileFacts } from './files/salvage-file-facts.ts'

@@ -79,7 +79,8 @@ class KeepingNode extends SalvageNode {
 
   #askPeer(question: Uint8Array, done: (result: unknown) => void): void {
     this.asked.push(question)
-    const result = this.answer === undefined ? fail({ kind: 'timeout' }) : ok(Buffer.from(JSON.stringify(this.answer)))
+    const answer = Buffer.from(JSON.stringify({ lineage: this.cluster.metadata.lineage, ...this.answer }))
+    const result = this.answer === undefined ? fail({ kind: 'timeout' }) : ok(answer)
     if (this.isAnswerDelayed) this.time.after(100, () => done(result))
     else done(result)
   }

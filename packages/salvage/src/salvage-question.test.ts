@@ -1,6 +1,5 @@
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { copiesOfOlderLeader } from './copies/older-peers.ts'
 import type { Runs } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 import {
@@ -105,23 +104,15 @@ test('an answer that names what was not asked, or is none, is no answer', async 
   for (const payload of [undefined, Buffer.from('{'), json(null), json({})]) {
     expect(await ask(answering(payload), [[1, 2]])).toBeUndefined()
   }
-  const published = (payload: Uint8Array | undefined) =>
-    copiesOfOlderLeader(answering(payload), NODE, { lineage: 2, uid: UID }, 3)
-  expect(await published(json({ published: 'yes' }))).toMatchObject([{ isFinished: true }])
-  for (const payload of [undefined, Buffer.from('yes'), json({ published: true }), json([])]) {
-    expect(await published(payload)).toBeUndefined()
-  }
 })
 
 test('a question is refused that is none, or asks for too much', () => {
   const held = { kind: 'held', lineage: 3, uid: 9, runs: [[1, 16_384]] }
   expect(parseQuestion(json(held))).toEqual(held)
-  expect(parseQuestion(json({ kind: 'published', lineage: 3, of: 2, uid: 9 }))).toBeDefined()
   for (const wrong of [
     null,
     {},
     { kind: 'else', lineage: 3, uid: 9 },
-    { kind: 'published', lineage: 3, uid: 9 },
     { ...held, lineage: undefined },
     { ...held, uid: -1 },
     { ...held, runs: [[1, 16_385]] },

@@ -6,7 +6,6 @@ import { askPeer, jsonObject, type MetadataAccess, type RequestType } from '@war
 import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { SitesRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
-import type { PublishedQuestion } from './copies/older-peers.ts'
 import { countOf, isCount, isRuns, type Runs, toIndexRuns, toRuns } from './copies/runs.ts'
 import type { SalvagePort } from './salvage-port.ts'
 
@@ -19,16 +18,14 @@ const QUEUES_MAX = 100
 const DAMAGED_RUNS_MAX = 200
 
 /**
- * `held` asks a queue's leader which of these messages the queue has. `published` is for older versions
- * (copies/older-peers.ts). `promoted` asks a leader for the promoted indexes of its queues
- * (promotion-plan.ts) for a history with that many `promotions`. It is sent only after a promotion, so with `WARREN_0_4`.
+ * `held` asks a queue's leader which of these messages the queue has. `promoted` asks a leader for the promoted indexes of
+ * its queues (promotion-plan.ts) for a history with that many `promotions`.
  *
  * Only a node with the given `lineage` may answer. In another history the indexes may name other messages, and a node
  * that has not left the lost history yet does not know what it will save.
  */
 export type SalvageQuestion =
   | { readonly kind: 'held'; readonly lineage: number; readonly uid: QueueUid; readonly runs: Runs }
-  | PublishedQuestion
   | {
       readonly kind: 'promoted'
       readonly lineage: number
@@ -44,7 +41,6 @@ interface StoredAnswer {
 /** The asking node checks an answer's fields against its question. */
 export type SalvageAnswer = {
   readonly held?: unknown
-  readonly published?: unknown
   readonly promoted?: unknown
   readonly damaged?: unknown
 }
@@ -62,17 +58,15 @@ export const SALVAGE_REQUEST: RequestType<SalvageQuestion, SalvageAnswer> = {
   question: jsonObject<
     SalvageQuestion & {
       readonly runs?: Runs
-      readonly of?: number
       uid?: QueueUid
       uids?: unknown
       promotions?: number
     }
-  >(({ kind, lineage, uid, uids, promotions, runs, of }) => {
+  >(({ kind, lineage, uid, uids, promotions, runs }) => {
     if (kind === 'promoted') {
       return isCount(promotions) && Array.isArray(uids) && uids.length <= QUEUES_MAX && uids.every(isCount)
     }
     if (!isCount(lineage) || !isCount(uid)) return false
-    if (kind === 'published') return isCount(of)
     return kind === 'held' && isRuns(runs) && runs.length <= RUNS_MAX && countOf(runs) <= INDEXES_MAX
   }),
   answer: jsonObject(() => true),

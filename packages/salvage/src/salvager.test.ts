@@ -1,7 +1,12 @@
 import type { QueueName, QueueUid, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { LINEAGE, LOST, ONE, SalvageNode, THREE, TWO } from '../test-support/salvage-node.ts'
+import { LINEAGE, LOST, ONE, SalvageNode, TWO } from '../test-support/salvage-node.ts'
+import { savedCopy } from '../test-support/saved-copies.ts'
+import { finishedCopy } from './copies/saved-copy.ts'
 import { SalvageStore } from './files/salvage-store.ts'
+
+/** The former leader's answer to the question for its copies. */
+const copiesAnswer = (...copies) => ({ copies, hasMore: false, lineage: LINEAGE })
 
 test('saved messages are republished in order, one file after the other, and their files are deleted', async () => {
   const node = new SalvageNode()
@@ -62,12 +67,12 @@ test('a mirror keeps its copy until the former leader has republished, and then 
   const node = new SalvageNode()
   node.declare('q')
   await node.keep('1', ['a'], { leader: TWO })
-  node.peer = () => ({ published: 'no' })
+  node.peer = () => copiesAnswer(savedCopy(TWO, { lost: { leader: TWO, epoch: 1, epochs: [] }, mayHaveMore: [] }))
   const salvager = await node.start()
   await node.pass(1_000)
-  expect(node.asked[0]).toEqual({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 })
+  expect(node.asked[0]).toEqual({ kind: 'copies', after: '', uid: 9 })
   expect(salvager.facts()[0]?.reason).toBe('another node has a copy, and republishes it first')
-  node.peer = () => ({ published: 'yes' })
+  node.peer = () => copiesAnswer(finishedCopy({ node: TWO, uid: 9, lineage: LOST, mayHaveMore: [] }))
   await node.pass(8_000)
   expect(node.taken).toEqual([])
   expect(await node.files()).toEqual([])
@@ -79,7 +84,7 @@ test('a mirror publishes its copy if the former leader does not know the queue, 
     node.declare('q')
     await node.keep('1', ['a'], { leader: TWO })
     if (!isMember) node.members.delete(TWO)
-    node.peer = () => ({ published: 'unknown' })
+    node.peer = () => copiesAnswer()
     await node.start()
     await node.pass(1_000)
     expect(node.taken).toEqual(['a'])
@@ -92,7 +97,7 @@ test('a mirror waits while the former leader is unreachable, or gives no valid a
   await node.keep('1', ['a'], { leader: TWO })
   const salvager = await node.start()
   await node.pass(1_000)
-  node.peer = () => ({ published: 'perhaps' })
+  node.peer = () => ({ copies: 'perhaps' })
   await node.pass(8_000)
   node.isReachable = false
   const asked = node.asked.length
@@ -176,15 +181,12 @@ test('a damaged file stays, and is reported to the mirrors as unknown', async ()
   const bytes = Buffer.from((await folder.readFile('1.messages')) ?? [])
   bytes[bytes.length - 1] = 0
   await folder.replaceFile('1.messages', bytes)
-  const question = { kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 }
   const salvager = await node.start()
-  expect(node.ask(question)).toEqual({ published: 'no' })
+  expect(node.registry.ownCopies({ uid: 9 })).toMatchObject([{ isDamaged: false, isResolved: false }])
   await node.pass(1_000)
   expect(salvager.facts()[0]?.reason).toContain('damaged record')
-  expect(node.ask(question)).toEqual({ published: 'unknown' })
-  expect(node.ask({ ...question, uid: 10 }, THREE)).toEqual({ published: 'yes' })
-  // It may have had more than this leader ever saw.
-  expect(node.ask({ ...question, uid: 10 }, TWO)).toEqual({ published: 'unknown' })
+  expect(node.registry.ownCopies({ uid: 9 })).toMatchObject([{ isDamaged: true, isResolved: false }])
+  expect(node.registry.ownCopies({ uid: 10 })).toMatchObject([{ isFinished: true, mayHaveMore: [TWO] }])
   expect(await node.files()).toContain('1.messages')
 })
 
@@ -221,13 +223,13 @@ test('an unreadable facts file blocks no other file, but no queue is reported as
   await node.start()
   await node.pass(500)
   expect(node.taken).toEqual(['a'])
-  expect(node.ask({ kind: 'published', lineage: LINEAGE, of: LOST, uid: 10 })).toEqual({ published: 'unknown' })
+  expect(node.registry.ownCopies({ uid: 10 })).toEqual([])
 })
 
 test('a request from another lineage is refused, and so is a malformed one', async () => {
   const node = new SalvageNode()
   await node.start()
-  expect(node.ask({ kind: 'published', lineage: LOST, of: LOST, uid: 9 })).toBe('this node follows another history')
+  expect(node.ask({ kind: 'held', lineage: LOST, uid: 9, runs: [[1, 2]] })).toBe('this node follows another history')
   expect(node.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 1e12]] })).toBe('not a message of this kind')
   expect(node.ask({ kind: 'held', lineage: LINEAGE, uid: 9, runs: [[1, 2]] })).toEqual({ held: [[1, 2]] })
 })
@@ -286,8 +288,6 @@ test('messages are republished into a queue whose limit is the largest 64-bit in
   expect(node.taken).toEqual(['a', 'b'])
   await salvager.stop()
 })
-
-const PUBLISHED = { kind: 'published', lineage: LINEAGE, of: LOST, uid: 9 }
 
 /** The file of queue `q` belongs to its former leader, which each attempt asks and which does not answer. */
 async function waitingForLeader(mode?: 'keep') {
@@ -457,47 +457,46 @@ test('the queue is asked only once which messages it has, also across a restart'
 })
 
 test.each([
-  [{ leader: ONE }, {}, 'no'],
-  [{ leader: TWO }, {}, 'yes'],
-  [{ lineage: LOST - 1 }, {}, 'yes'],
-  [{ uid: 10 }, {}, 'yes'],
-  [{}, { uid: 11 }, 'unknown'],
-  [{}, { of: LOST - 1 }, 'unknown'],
-])(
-  'a former leader with the file %j answers the question %j with %s (SALVAGE-3)',
-  async (facts, question, published) => {
-    const node = new SalvageNode()
-    await node.keep('1', ['a'], facts)
-    await (await SalvageStore.open(node.disk)).addLed(LOST, new Map([[9, []]]))
-    await node.start('keep')
-    expect(node.ask({ ...PUBLISHED, ...question })).toEqual({ published })
-  },
-)
+  [{ leader: ONE }, false],
+  [{ leader: TWO }, true],
+  [{ lineage: LOST - 1 }, true],
+  [{ uid: 10 }, true],
+])('a former leader with the file %j reports its queue as finished: %s (SALVAGE-3)', async (facts, isFinished) => {
+  const node = new SalvageNode()
+  await node.keep('1', ['a'], facts)
+  await (await SalvageStore.open(node.disk)).addLed(LOST, new Map([[9, []]]))
+  const salvager = await node.start('keep')
+  expect(salvager.finishedCopies(9)).toMatchObject(isFinished ? [{ lineage: LOST }] : [])
+  expect(salvager.finishedCopies(11), 'a queue that it has not led').toEqual([])
+})
 
 test.each([
-  ['damaged', 'unknown', 0],
-  ['unreadable', 'no', 1],
-])('a file that is %s is reported as %s, and tried again after five minutes', async (kind, published, warnings) => {
-  const node = new SalvageNode()
-  await node.keep('1', ['a'])
-  node.declare('q')
-  const folder = await node.disk.subdirectory('kept-aside')
-  const intact = folder.files.get('1.messages') as Buffer
-  if (kind === 'damaged') folder.files.set('1.messages', Buffer.from(intact).fill(0, intact.length - 1))
-  else folder.isUnreadable = (name) => name === '1.messages'
-  await node.start()
-  await node.pass(100)
-  expect(node.ask(PUBLISHED)).toEqual({ published })
-  expect(node.warnings.length).toEqual(warnings)
-  folder.files.set('1.messages', intact)
-  folder.isUnreadable = () => false
-  node.refuses = () => true
-  await node.pass(299_000)
-  expect(node.takers.size).toBe(0)
-  await node.pass(2_000)
-  expect(node.takers.size).toBe(1)
-  expect(node.ask(PUBLISHED)).toEqual({ published: 'no' })
-})
+  ['damaged', true, 0],
+  ['unreadable', false, 1],
+])(
+  'a file that is %s is tried again after five minutes (reported as damaged: %s)',
+  async (kind, isDamaged, warnings) => {
+    const node = new SalvageNode()
+    await node.keep('1', ['a'])
+    node.declare('q')
+    const folder = await node.disk.subdirectory('kept-aside')
+    const intact = folder.files.get('1.messages') as Buffer
+    if (kind === 'damaged') folder.files.set('1.messages', Buffer.from(intact).fill(0, intact.length - 1))
+    else folder.isUnreadable = (name) => name === '1.messages'
+    await node.start()
+    await node.pass(100)
+    expect(node.registry.ownCopies({ uid: 9 })).toMatchObject([{ isDamaged }])
+    expect(node.warnings.length).toEqual(warnings)
+    folder.files.set('1.messages', intact)
+    folder.isUnreadable = () => false
+    node.refuses = () => true
+    await node.pass(299_000)
+    expect(node.takers.size).toBe(0)
+    await node.pass(2_000)
+    expect(node.takers.size).toBe(1)
+    expect(node.registry.ownCopies({ uid: 9 })).toMatchObject([{ isDamaged: false }])
+  },
+)
 
 test('the file that has been due for longest is tried first', async () => {
   const node = new SalvageNode()

@@ -17,11 +17,10 @@
  * SALVAGE-7 The files of one queue and lost history are republished in order, except that a damaged one delays no other.
  */
 import { answerPeers } from '@warren/cluster'
-import { errorMessage, fail, grouped, type NodeId, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
+import { errorMessage, fail, grouped, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import { serveClearedHorizon } from './copies/cleared-horizon.ts'
 import type { CopySource } from './copies/copy-registry.ts'
-import { answerToOlderMirror } from './copies/older-peers.ts'
 import type { PlannedLoad, RepublishPreview } from './copies/republish-preview.ts'
 import { type Contents, finishedCopy, type LocalCopy, MAY_UNDO_DELETION, type SavedCopy } from './copies/saved-copy.ts'
 import {
@@ -98,7 +97,7 @@ export class Salvager implements CopySource {
     const names = new Map(found.led.flatMap((history) => history.names ?? []).map((name) => [name.uid, name]))
     serveClearedHorizon(options)
     answerPeers(metadata, NAME_REQUEST, ({ uid }, answer) => answer(ok({ found: names.get(uid) })))
-    answerPeers(metadata, SALVAGE_REQUEST, (question, answer, from) => this.#answer(from, question, answer))
+    answerPeers(metadata, SALVAGE_REQUEST, (question, answer) => this.#answer(question, answer))
     this.#unsubscribe = metadata.onEvents((events) => {
       if (this.#byQueue.size > 0) for (const event of events) this.#onEvent(event)
     })
@@ -216,17 +215,12 @@ export class Salvager implements CopySource {
     }
   }
 
-  #answer(from: NodeId, question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
-    const { port, metadata, registry } = this.#options
+  #answer(question: SalvageQuestion, answer: (result: Result<SalvageAnswer, string>) => void): void {
+    const { port, metadata } = this.#options
     const reply = (given: SalvageAnswer): void => answer(ok(given))
     if (question.lineage !== metadata.current.lineage) answer(fail('this node follows another history'))
     else if (question.kind === 'held') answerStored(question, port, reply)
-    else if (question.kind === 'promoted') reply(answerPromoted(question, port, metadata.current.sites))
-    else {
-      const files = Array.from(this.copies(question.uid), (copy) => registry.describe(copy))
-      const copies = [...files, ...this.finishedCopies(question.uid)].filter(({ lineage }) => lineage === question.of)
-      reply(answerToOlderMirror(copies, from))
-    }
+    else reply(answerPromoted(question, port, metadata.current.sites))
   }
 
   #add(entry: SalvageEntry): void {

@@ -56,6 +56,8 @@ export class SalvageNode {
   peer: () => Answer = () => undefined
   isReachable = true
   readonly listeners = new Set<EventsListener>()
+  /** The registry of the latest start. */
+  registry: CopyRegistry | undefined = undefined
   handler: Parameters<SalvagerOptions['metadata']['handle']>[1] = () => {}
 
   declare(name: string, fields: Partial<QueueRecord> = {}): void {
@@ -115,7 +117,6 @@ export class SalvageNode {
       metadata: {
         current: fake<SalvagerOptions['metadata']['current']>({
           lineage: LINEAGE,
-          featureFlags: new Set(),
           member: (id: NodeId) => (this.members.has(id) ? { id, name: id } : undefined),
           queue: (_vhost: VhostName, name: QueueName) => this.queues.get(name),
           queueByUid: (uid: QueueUid) => [...this.queues.values()].find((queue) => queue.uid === uid),
@@ -130,7 +131,8 @@ export class SalvageNode {
         },
         propose: () => {},
         reachable: () => this.isReachable,
-        request: (_node, _name, payload, done) => {
+        request: (_node, name, payload, done) => {
+          if (name === 'republish-lock') return done(ok(Buffer.from(JSON.stringify({ isGranted: true }))))
           this.asked.push(JSON.parse(Buffer.from(payload).toString()) as object)
           const answer = this.peer()
           done(answer === undefined ? fail({ kind: 'timeout', text: '' }) : ok(Buffer.from(JSON.stringify(answer))))
@@ -151,6 +153,7 @@ export class SalvageNode {
       },
     } satisfies Omit<SalvagerOptions, 'registry'>
     const registry = await CopyRegistry.open({ ...options, disk: this.disk })
+    this.registry = registry
     return Salvager.start({ ...options, registry })
   }
 

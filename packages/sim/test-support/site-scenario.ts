@@ -312,7 +312,7 @@ export class Scenario {
   }
 
   async command(node, name, ...input) {
-    return (await this.await(node.application.savedMessages[name](...input))).value
+    return this.await(node.application.savedMessages[name](...input))
   }
 
   async listed(node) {

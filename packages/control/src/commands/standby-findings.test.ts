@@ -1,5 +1,3 @@
-// The findings about a standby site, on real metadata and a given status.
-import { ok } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { healthReport } from '@warren/operations'
 import { beforeEach, expect, test } from 'vitest'
@@ -41,7 +39,7 @@ function keepMessages() {
   const { metadata, savedMessages } = node.running
   Object.defineProperty(metadata, 'sites', { value: { ...metadata.sites, promotions: 1 } })
   savedMessages.keptCount = () => 3
-  savedMessages.list = async () => ok({ entries: [{ node: 'rabbit@a', messages: 3, state: 'kept' }], unanswered: [] })
+  savedMessages.list = async () => ({ entries: [{ node: 'rabbit@a', messages: 3, state: 'kept' }], unanswered: [] })
 }
 
 test('a lag is reported with its cause once it is over a minute', async () => {

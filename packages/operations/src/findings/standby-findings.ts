@@ -37,9 +37,7 @@ export function keptFindings(node: string, messages: number): readonly Finding[]
 export async function keptFindingsOfCluster(app: AppControl): Promise<readonly Finding[]> {
   if (app.metadata.sites.promotions === 0) return []
   const list = await app.savedMessages.list()
-  if (!list.ok) return []
-
-  const kept = list.value.entries.filter(({ state }) => state === 'kept')
+  const kept = list.entries.filter(({ state }) => state === 'kept')
   return [...grouped(kept, ({ node }) => node)].flatMap(([node, entries]) => {
     const messages = entries.reduce((sum, entry) => sum + entry.messages, 0)
     return keptFindings(node, messages)

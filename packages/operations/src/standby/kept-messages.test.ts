@@ -1,13 +1,12 @@
-import { fail, ok } from '@warren/kernel'
 import { MAY_UNDO_DELETION, NO_EFFECTS } from '@warren/salvage'
 import { expect, test, vi } from 'vitest'
-import { failure, NO_QUORUM, OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { failure, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { discardKeptMessages, listKeptMessages, republishKeptMessages } from './kept-messages.ts'
 
 const ENTRY = { vhost: '/', queue: 'q', kind: 'queue', node: 'rabbit@b', messages: 2, reason: '' }
 
 function saved(changes = {}) {
-  return ok({ entries: [ENTRY], unanswered: [], isRepublishing: false, ...changes })
+  return { entries: [ENTRY], unanswered: [], isRepublishing: false, ...changes }
 }
 
 function clusterWith(outcome) {
@@ -22,13 +21,6 @@ test('the list warns about a node that did not respond', async () => {
 
   expect(list).toEqual({ entries: [ENTRY], warnings: [expect.stringContaining('rabbit@c did not respond')] })
 })
-
-test.each([listKeptMessages, republishKeptMessages, discardKeptMessages])(
-  '$name fails without a quorum',
-  async (action) => {
-    expect(await clusterWith(fail(NO_QUORUM)).run(action, { all: true })).toEqual(fail(NO_QUORUM))
-  },
-)
 
 test.each([{}, { all: true, vhost: '/' }, { all: true, queue: 'q' }])(
   'the ambiguous selection %j discards nothing',
@@ -102,12 +94,12 @@ test('a wait reports each state once, and ends when the nodes that have messages
     running,
     running,
     blocked,
-    fail(NO_QUORUM),
+    undefined,
     saved({ unanswered: ['rabbit@b'] }),
     saved({ unanswered: ['rabbit@c'] }),
   ]
   const cluster = clusterWith(running)
-  cluster.app.savedMessages.list = async () => states.shift() ?? expect.unreachable()
+  cluster.app.savedMessages.list = async () => (states.length > 0 ? states.shift() : expect.unreachable())
   const progress = []
   const waiter = { timeoutMs: Infinity, report: (text) => progress.push(text) }
 

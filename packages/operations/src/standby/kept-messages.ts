@@ -1,13 +1,7 @@
 /** The confirmed messages that only the old site had at a promotion: list, republish and discard. */
 
-import { fail, ok } from '@warren/kernel'
-import {
-  MAY_UNDO_DELETION,
-  type SavedEntry,
-  type SavedList,
-  type SavedOutcome,
-  type SavedSelection,
-} from '@warren/salvage'
+import { ok } from '@warren/kernel'
+import { MAY_UNDO_DELETION, type SavedEntry, type SavedList, type SavedSelection } from '@warren/salvage'
 import { z } from 'zod'
 import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { parseName } from '../registry/entry-points.ts'
@@ -90,9 +84,8 @@ export const listKeptMessages = defineAction({
   permission: { tag: 'administrator' },
   async run({ app }, selection) {
     const list = await app.savedMessages.list(selectionOf(selection))
-    if (!list.ok) return fail(list.error)
-    const entries: readonly KeptEntry[] = list.value.entries
-    return ok({ entries, warnings: list.value.unanswered.map(unansweredText) })
+    const entries: readonly KeptEntry[] = list.entries
+    return ok({ entries, warnings: list.unanswered.map(unansweredText) })
   },
   route: { at: 'GET /kept-messages', section: STANDBY_SECTION, responds: 'list', field: 'entries', warns: true },
   commands: [
@@ -192,11 +185,11 @@ export const discardKeptMessages = defineAction({
 /** Neither decision can be undone, so the selection must be explicit. */
 async function decide(
   input: z.output<typeof DECISION>,
-  apply: (selection: SavedSelection) => SavedOutcome,
+  apply: (selection: SavedSelection) => Promise<SavedList>,
 ): Promise<Outcome<SavedList>> {
   const isNarrowed = input.vhost !== undefined || input.queue !== undefined
   if (input.all === isNarrowed) return refusal('invalid', 'select either all messages, or a vhost or queue')
-  return apply(selectionOf(input))
+  return ok(await apply(selectionOf(input)))
 }
 
 /** As in other commands, a queue without a vhost is in the default vhost. */
@@ -211,9 +204,9 @@ async function observe(
   decided: SavedList,
 ): Promise<WaitStep<readonly SavedEntry[]>> {
   const list = await node.app()?.savedMessages.list(selectionOf(input))
-  if (list?.ok !== true) return { progress: `Waiting for the application on node ${node.name} to start ...` }
+  if (list === undefined) return { progress: `Waiting for the application on node ${node.name} to start ...` }
 
-  const { entries, unanswered, isRepublishing } = list.value
+  const { entries, unanswered, isRepublishing } = list
   const missing = unanswered.filter((name) => decided.entries.some((entry) => entry.node === name))
   if (missing.length > 0) return { progress: `Waiting for ${missing.join(', ')} to respond ...` }
   if (!isRepublishing) return { value: entries.filter(({ reason }) => reason === MAY_UNDO_DELETION) }

@@ -1,5 +1,5 @@
 import { ok } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, WARREN_0_5 } from '@warren/model'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { askClearedHorizon } from './cleared-horizon.ts'
 
@@ -14,7 +14,7 @@ test.each([
     clock.wallMs = () => 1_100
     done(ok(Buffer.from(JSON.stringify({ wallMs }))))
   }
-  const metadata = { current: { featureFlags: new Set([WARREN_0_5.name]) }, request }
+  const metadata = { request }
 
   const times = await askClearedHorizon({ metadata, clock }, { name: MQTT_RETAINED_QUEUE, uid: 1 }, knownAheadMs)
 

@@ -1,13 +1,13 @@
 /** Asks the leader of a vhost's retained MQTT messages for its time, and since when it knows all cleared topics (RETAINED-5). */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, fail, ok, type QueueUid } from '@warren/kernel'
-import { hasCapability, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import { isCount } from './runs.ts'
 
 /** No message has arrived before it. */
 export const NO_HORIZON = Number.NEGATIVE_INFINITY
 
-/** The horizon is an age, because the clocks may differ. It is absent if all topics are known. Needs `WARREN_0_5`. */
+/** The horizon is an age, because the clocks may differ. It is absent if all topics are known. */
 const HORIZON_REQUEST: RequestType<{ readonly uid: QueueUid }, { readonly ageMs?: number; readonly wallMs: number }> = {
   name: 'cleared-horizon',
   question: jsonObject(({ uid }) => isCount(uid)),
@@ -46,8 +46,7 @@ export async function askClearedHorizon(
   queue: QueueRecord,
   knownAheadMs = 0,
 ): Promise<LeaderTimes | undefined> {
-  if (queue.name !== MQTT_RETAINED_QUEUE || !hasCapability(metadata.current.featureFlags, 'recordsClearedTopics'))
-    return { horizonMs: NO_HORIZON }
+  if (queue.name !== MQTT_RETAINED_QUEUE) return { horizonMs: NO_HORIZON }
 
   const askedMs = clock.wallMs()
   return new Promise((resolve) => {

@@ -1,5 +1,4 @@
 import { fail, ok, SILENT_LOG } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
 import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { savedCopy } from '../../test-support/saved-copies.ts'
@@ -18,7 +17,7 @@ async function open(copies = [savedCopy('b')]) {
   let handler: (from: string, payload: Uint8Array, done: unknown) => void
   const members = [{ id: 'a' }, { id: 'b' }]
   const metadata = {
-    current: { featureFlags: new Set([WARREN_0_4.name]), allMembers: () => members, member: () => undefined },
+    current: { allMembers: () => members, member: () => undefined },
     reachable: () => true,
     handle: (_name, given) => {
       handler = given
@@ -203,7 +202,7 @@ describe("the operator's view of the copies", () => {
     async (state) => {
       const { api } = await open([1, 2].map((uid) => fileOf(uid, { state, published: uid })))
 
-      const { entries, isRepublishing } = (await api.list()).value
+      const { entries, isRepublishing } = await api.list()
 
       expect(entries).toMatchObject([{ messages: 6, bytes: 60, published: 3 }])
       expect(isRepublishing).toBe(true)
@@ -212,9 +211,9 @@ describe("the operator's view of the copies", () => {
 
   test('a copy without messages is listed only while it is compared, and gets no decision', async () => {
     const { api, registry } = await open([fileOf(1, { messages: 0, state: 'comparing' }), fileOf(2, { messages: 0 })])
-    expect((await api.list()).value.entries).toMatchObject([{ state: 'comparing', bytes: 0 }])
+    expect((await api.list()).entries).toMatchObject([{ state: 'comparing', bytes: 0 }])
 
-    expect((await api.republish({})).value.isRepublishing).toBe(false)
+    expect((await api.republish({})).isRepublishing).toBe(false)
 
     expect(registry.decisionOn('1')).toBeUndefined()
   })
@@ -223,16 +222,16 @@ describe("the operator's view of the copies", () => {
     const { api, peer } = await open([savedCopy('b', { state: 'comparing' })])
     peer.answer = { copies: [savedCopy('a', { isResolved: true, messages: 0 })] }
 
-    expect((await api.discard({}, { isDryRun: true })).value.entries).toEqual([])
+    expect((await api.discard({}, { isDryRun: true })).entries).toEqual([])
   })
 
   test.each(['republish', 'discard'])('a decision to %s wakes the source', async (action) => {
     const { api, source } = await open()
 
-    const { value } = await api[action]({})
+    const list = await api[action]({})
 
     expect(source.wake).toHaveBeenCalled()
-    expect(value.isRepublishing).toBe(action === 'republish')
+    expect(list.isRepublishing).toBe(action === 'republish')
   })
 })
 

@@ -25,10 +25,8 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import { type LostName, NAME_REQUEST } from '../history/lost-names.ts'
 import { DecisionFile } from './decision-file.ts'
-import { copiesOfOlderLeader, type OlderPeers } from './older-peers.ts'
 import { RepublishLocks } from './republish-locks.ts'
 import {
   type PlannedLoad,
@@ -92,13 +90,12 @@ type Question =
 interface Answer {
   readonly copies: readonly SavedCopy[]
   readonly hasMore: boolean
-  /** A node that is still in a lost history does not know yet what it will save. Older versions omit the field. */
+  /** Only for `copies`. A node that is still in a lost history does not know yet what it will save. */
   readonly lineage?: number
 }
 
 const NO_COPIES: Answer = { copies: [], hasMore: false }
 
-/** Needs `WARREN_0_4`. */
 const COPIES_REQUEST: RequestType<Question, Answer> = {
   name: 'saved-copies',
   question: jsonObject<Question & { after?: string; ids?: readonly string[]; decision?: Decision }>(
@@ -114,7 +111,6 @@ const COPIES_REQUEST: RequestType<Question, Answer> = {
 interface DutyOptions {
   /** The copy is republished without a decision. It yields only to its former leader, for as long as that is a member. */
   readonly isAutomatic?: boolean
-  readonly olderPeers?: OlderPeers
 }
 
 export interface GatheredCopies {
@@ -176,11 +172,6 @@ export class CopyRegistry {
     await this.#decisions.settled()
   }
 
-  /** False while older nodes may be members. They do not report their copies. */
-  get isEnabled(): boolean {
-    return hasCapability(this.#options.metadata.current.featureFlags, 'reportsSavedCopies')
-  }
-
   decisionOn(id: string): Decision | undefined {
     return this.#decisions.records.get(id)?.decision
   }
@@ -204,25 +195,23 @@ export class CopyRegistry {
   /** Asks the members for the name of a copy that was saved without one. */
   async findName(uid: QueueUid): Promise<LostName | undefined> {
     const { current: metadata } = this.#options.metadata
-    if (!hasCapability(metadata.featureFlags, 'coordinatesRepublishing')) return undefined
     const answers = Array.from(metadata.allMembers(), ({ id }) => this.#request(id, NAME_REQUEST, { uid }))
     const names = (await Promise.all(answers)).flatMap((answer) => answer?.found ?? [])
     return names.sort((one, other) => other.end.index - one.end.index)[0]
   }
 
   /** The one place that decides which replica republishes a message. */
-  async dutyFor(local: LocalCopy, options: DutyOptions = {}): Promise<Duty> {
-    const isAutomatic = options.isAutomatic === true
+  async dutyFor(local: LocalCopy, { isAutomatic = false }: DutyOptions = {}): Promise<Duty> {
     const isMirror = local.lost !== undefined && local.lost.leader !== this.self
     const leader = isMirror ? this.#options.metadata.current.member(local.lost.leader) : undefined
-    const ofLeader = leader === undefined ? [] : await this.#copiesOfLeader(leader.id, local, options)
-    if (isAutomatic && ofLeader === undefined)
+    const ofLeader = isAutomatic && leader !== undefined ? await this.#copiesOfLeader(leader.id, local) : []
+    if (ofLeader === undefined)
       return { kind: 'waiting', reason: `${leader?.name}, which led the queue, does not answer` }
 
     const { copies: gathered, unanswered } = isAutomatic
       ? { copies: [], unanswered: [] }
       : await this.gather({ uid: local.uid })
-    const copies = [...gathered, ...(ofLeader ?? [])]
+    const copies = [...gathered, ...ofLeader]
     const own = this.describe(local)
 
     // DECISION-3. A former leader's resolved copy may be one of several, so SAVED-4 applies only to its finished one.
@@ -242,19 +231,8 @@ export class CopyRegistry {
     return { kind: 'own', contents: open.contents, isCertain: unanswered.length === 0 }
   }
 
-  /** The copies of the former leader that `gather` does not supply. Undefined if it does not answer. */
-  async #copiesOfLeader(
-    leader: NodeId,
-    local: LocalCopy,
-    { isAutomatic, olderPeers }: DutyOptions,
-  ): Promise<readonly SavedCopy[] | undefined> {
-    const { featureFlags, lineage } = this.#options.metadata.current
-    if (olderPeers !== undefined && !hasCapability(featureFlags, 'coordinatesRepublishing')) {
-      const implied = await copiesOfOlderLeader(olderPeers, leader, local, lineage)
-      return implied?.filter(({ isFinished }) => isAutomatic || isFinished)
-    }
-    if (isAutomatic !== true) return []
-
+  /** Undefined if the former leader does not answer. */
+  async #copiesOfLeader(leader: NodeId, local: LocalCopy): Promise<readonly SavedCopy[] | undefined> {
     // The leader asks no mirror before it republishes, so its copies count as started.
     const copies = await this.#copiesOn(leader, { uid: local.uid })
     const led = copies?.filter(
@@ -381,7 +359,7 @@ export class CopyRegistry {
     const pages: (readonly SavedCopy[])[] = []
     for (let after = ''; ; ) {
       const answer = await this.#ask(node, { ...filter, kind: 'copies', after })
-      if (answer === undefined || (answer.lineage ?? this.#lineage) !== this.#lineage) return undefined
+      if (answer === undefined || answer.lineage !== this.#lineage) return undefined
       pages.push(answer.copies)
 
       const last = answer.copies.at(-1)

@@ -1,15 +1,13 @@
-import { WARREN_0_5 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { NOT_LOCKED, RepublishLocks } from './republish-locks.ts'
 
 const QUEUE = { uid: 9, leader: 'one' }
 
-function twoNodes(flags = [WARREN_0_5.name]) {
+function twoNodes() {
   const time = { ms: 0 }
   const handlers = new Map()
   const [one, two] = ['one', 'two'].map((self) => {
     const metadata = {
-      current: { featureFlags: new Set(flags) },
       handle: (_name, handler) => handlers.set(self, handler),
       request: (node, _name, payload, done) => handlers.get(node)(self, payload, done),
     }
@@ -35,8 +33,4 @@ test('a lock that is not renewed ends', async () => {
   expect(await two.take(QUEUE)).toBe(false)
   time.ms = 30_000
   expect(await two.take(QUEUE)).toBe(true)
-})
-
-test('a leader that may run an older version is not asked', async () => {
-  expect(await twoNodes([]).one.take({ uid: 9, leader: 'older' })).toBe(true)
 })

@@ -1,10 +1,10 @@
 /**
  * BACKFILL-2 Only one node at a time republishes to a queue or stream with a limit, so that two nodes do not count on the same
- * free space. The queue's leader grants the lock. Until `WARREN_0_5` is enabled, there is none.
+ * free space. The queue's leader grants the lock.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type QueueUid } from '@warren/kernel'
-import { hasCapability, type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { isCount } from './runs.ts'
 
 /** A holder that has failed blocks the others for this long. A publish without a leader fails within half of it. */
@@ -60,7 +60,6 @@ export class RepublishLocks {
 
   #ask({ uid, leader }: QueueRecord, isRelease: boolean): Promise<boolean> {
     const { metadata } = this.#dependencies
-    if (!hasCapability(metadata.current.featureFlags, 'coordinatesRepublishing')) return Promise.resolve(true)
     return new Promise((resolve) => {
       askPeer(metadata, leader, LOCK_REQUEST, { uid, isRelease }, (answer) =>
         resolve(answer.ok && answer.value.isGranted),

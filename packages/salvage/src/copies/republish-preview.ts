@@ -49,7 +49,7 @@ export interface PreviewAnswer {
   readonly planned: PlannedLoad
 }
 
-/** Older versions refuse it. The answer can take as long as reading the copy, and the newer part of a stream. */
+/** The answer can take as long as reading the copy, and the newer part of a stream. */
 export const PREVIEW_REQUEST: RequestType<PreviewQuestion, PreviewAnswer> = {
   name: 'republish-preview',
   question: jsonObject(({ id, share, planned }) => typeof id === 'string' && isContents(share) && isLoad(planned)),

@@ -77,7 +77,7 @@ export interface LocalCopy {
   readonly isStarted: boolean
   /** The node cannot read the messages, so other copies must not rely on this one. */
   readonly isDamaged: boolean
-  /** The surviving history has deleted the queue. Older versions omit it. */
+  /** The surviving history has deleted the queue. */
   readonly isTargetDeleted?: boolean
   readonly state: SavedState
   /** Why the messages are not being republished, or empty. */
@@ -89,7 +89,7 @@ export interface SavedCopy extends LocalCopy {
   readonly decision: Decision | undefined
   /** All its messages have been republished or discarded. */
   readonly isResolved: boolean
-  /** SAVED-4. Older versions report no such copy. */
+  /** The copy stands for a queue whose former leader has nothing left to republish (SAVED-4). */
   readonly isFinished?: boolean
 }
 

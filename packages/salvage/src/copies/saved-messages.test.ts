@@ -13,12 +13,12 @@ function copyOf(first: number, count: number, fields = {}) {
 }
 
 /** Nodes whose sources have the given copies, and never act on a decision. */
-async function clusterOf(copies: Record<string, object[]>, featureFlags = new Set(['warren_0.4.0'])) {
+async function clusterOf(copies: Record<string, object[]>) {
   const time = new ManualTime()
   const members = Object.keys(copies).map((id) => ({ id, name: id }))
   const disks = Object.fromEntries(members.map(({ id }) => [id, new MemoryDisk()]))
   const [handlers, registries, down] = [new Map(), new Map(), new Set()]
-  const metadata = { featureFlags, allMembers: () => members, member: (id) => ({ id, name: id }) }
+  const metadata = { allMembers: () => members, member: (id) => ({ id, name: id }) }
   const start = async (self) => {
     await registries.get(self)?.stop()
     const access = {
@@ -43,7 +43,7 @@ async function clusterOf(copies: Record<string, object[]>, featureFlags = new Se
   }
   const api = (await Promise.all(members.map(({ id }) => start(id)))).at(-1)
   const listed = async (selection = {}) =>
-    (await api.list(selection)).value.entries.map(({ node, messages }) => `${node}: ${messages}`)
+    (await api.list(selection)).entries.map(({ node, messages }) => `${node}: ${messages}`)
   const passMinute = async () => {
     time.advance(60_000)
     await new Promise((resolve) => setImmediate(resolve))
@@ -63,11 +63,11 @@ async function clusterOf(copies: Record<string, object[]>, featureFlags = new Se
 test('each message is listed once, under the first node that answers (SAVED-1)', async () => {
   const { api, listed, down } = await clusterOf({ b: [copyOf(5, 10)], a: [copyOf(1, 10)], c: [copyOf(1, 8)], x: [] })
   expect(await listed()).toEqual(['a: 10', 'b: 4'])
-  expect((await api.list()).value.entries.map(({ bytes }) => bytes)).toEqual([100, 40])
+  expect((await api.list()).entries.map(({ bytes }) => bytes)).toEqual([100, 40])
 
   down.add('a')
   expect(await listed()).toEqual(['b: 10', 'c: 4'])
-  expect((await api.list()).value.unanswered).toEqual(['a'])
+  expect((await api.list()).unanswered).toEqual(['a'])
 })
 
 test.each([
@@ -107,7 +107,7 @@ test("the former leader answers for its mirrors' surplus, unless they may have h
 test('a decision survives a restart, and one that cannot be stored is reported and has no effect (DECISION-1)', async () => {
   const { api, start, disks, decisionOn } = await clusterOf({ a: [copyOf(1, 3)], b: [copyOf(1, 3)], x: [] })
   vi.spyOn(await disks.b.subdirectory('kept-aside'), 'replaceFile').mockRejectedValue(new Error('the disk is full'))
-  expect((await api.republish({})).value.unanswered).toEqual(['b'])
+  expect((await api.republish({})).unanswered).toEqual(['b'])
   expect(decisionOn('b')).toBeUndefined()
   await start('a')
   expect(decisionOn('a').action).toBe('republish')
@@ -148,7 +148,7 @@ test("a mirror's copy is needed until the copy ahead of it is resolved, and take
 test('a selection limits the command, and a dry run changes nothing', async () => {
   const others = [copyOf(1, 4, { id: '2', uid: 10, queue: 'r' }), copyOf(1, 5, { id: '3', uid: 11, vhost: 'v' })]
   const { api, listed } = await clusterOf({ a: [copyOf(1, 3), ...others] })
-  expect((await api.discard({ vhost: '/' }, { isDryRun: true })).value.entries).toHaveLength(2)
+  expect((await api.discard({ vhost: '/' }, { isDryRun: true })).entries).toHaveLength(2)
   await api.discard({ vhost: '/', queue: 'q' })
   expect(await listed()).toEqual(['a: 4', 'a: 5'])
   expect(await listed({ vhost: 'v' })).toEqual(['a: 5'])
@@ -157,12 +157,6 @@ test('a selection limits the command, and a dry run changes nothing', async () =
 test('thousands of copies are listed and decided in pages', async () => {
   const many = Array.from({ length: 2_100 }, (_, at) => copyOf(1, 1, { id: `${at}`, uid: at, queue: `q${at}` }))
   const { api, listed } = await clusterOf({ a: many })
-  expect((await api.discard({})).value.entries).toHaveLength(2_100)
+  expect((await api.discard({})).entries).toHaveLength(2_100)
   expect(await listed()).toEqual([])
-})
-
-test('the commands are refused until the feature flag is enabled', async () => {
-  const { api } = await clusterOf({ a: [] }, new Set())
-  for (const outcome of [await api.list(), await api.republish({}), await api.discard({})])
-    expect(outcome).toEqual(fail({ kind: 'featureFlagDisabled', flag: 'warren_0.4.0' }))
 })

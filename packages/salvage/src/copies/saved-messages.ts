@@ -4,8 +4,7 @@
  * another node.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, fail, grouped, type NodeId, ok, type Result } from '@warren/kernel'
-import { flagFor } from '@warren/model'
+import { type Clock, grouped, type NodeId } from '@warren/kernel'
 import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
 import { type RepublishPreview, sumOfPreviews } from './republish-preview.ts'
 import { type Decision, MAY_UNDO_DELETION, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
@@ -52,16 +51,11 @@ export interface SavedList {
   readonly skipped?: readonly SavedEntry[]
 }
 
-export type SavedRefusal = { readonly kind: 'featureFlagDisabled'; readonly flag: string }
-export type SavedOutcome = Promise<Result<SavedList, SavedRefusal>>
-
 interface SavedMessagesOptions {
   readonly registry: CopyRegistry
   readonly metadata: Pick<MetadataAccess, 'current'>
   readonly clock: Clock
 }
-
-const FLAG_DISABLED = fail<SavedRefusal>({ kind: 'featureFlagDisabled', flag: flagFor('reportsSavedCopies') })
 
 /** No method rejects. */
 export class SavedMessages {
@@ -71,10 +65,9 @@ export class SavedMessages {
     this.#options = options
   }
 
-  async list({ vhost, queue }: SavedSelection = {}): SavedOutcome {
+  async list({ vhost, queue }: SavedSelection = {}): Promise<SavedList> {
     const { registry } = this.#options
-    if (!registry.isEnabled) return FLAG_DISABLED
-    return ok(this.#listOf(await registry.gather({ vhost, queue })))
+    return this.#listOf(await registry.gather({ vhost, queue }))
   }
 
   /** The messages in this node's files that wait for an operator. Former replicas of one queue can have the same ones. */
@@ -88,12 +81,12 @@ export class SavedMessages {
    * continues in the background, also after restarts, until `list` reports that it has finished. The decision does not
    * cover the messages that only the nodes in `unanswered` have. For `isForced`, see DECISION-5.
    */
-  republish(selection: SavedSelection, { isDryRun = false, isForced = false } = {}): SavedOutcome {
+  republish(selection: SavedSelection, { isDryRun = false, isForced = false } = {}): Promise<SavedList> {
     return this.#decide('republish', selection, { isDryRun, isForced })
   }
 
   /** As `republish`. It also ends republishing that has already begun. */
-  discard(selection: SavedSelection, { isDryRun = false } = {}): SavedOutcome {
+  discard(selection: SavedSelection, { isDryRun = false } = {}): Promise<SavedList> {
     return this.#decide('discard', selection, { isDryRun, isForced: false })
   }
 
@@ -101,9 +94,8 @@ export class SavedMessages {
     action: Decision['action'],
     { vhost, queue }: SavedSelection,
     { isDryRun, isForced }: { readonly isDryRun: boolean; readonly isForced: boolean },
-  ): SavedOutcome {
+  ): Promise<SavedList> {
     const { registry, clock } = this.#options
-    if (!registry.isEnabled) return FLAG_DISABLED
     const { copies, unanswered } = await registry.gather({ vhost, queue })
 
     // A stream's log that has not been compared yet has no files to decide on.
@@ -121,7 +113,7 @@ export class SavedMessages {
 
     if (isDryRun) {
       const previews = action === 'republish' ? await this.#previews(decidable, isForced) : undefined
-      return ok({ ...this.#listOf({ copies: decidable, unanswered }, previews), ...skipped })
+      return { ...this.#listOf({ copies: decidable, unanswered }, previews), ...skipped }
     }
 
     const open = decidable.filter(({ isResolved }) => !isResolved)
@@ -140,7 +132,7 @@ export class SavedMessages {
     await Promise.all(byNode.map(([node]) => registry.startOn(node)))
     const decided = decidable.filter(({ node }) => !failed.includes(node))
     const list = this.#listOf({ copies: decided, unanswered: [...unanswered, ...failed] })
-    return ok({ ...list, ...skipped, isRepublishing: action === 'republish' && list.entries.length > 0 })
+    return { ...list, ...skipped, isRepublishing: action === 'republish' && list.entries.length > 0 }
   }
 
   async #previews(copies: readonly SavedCopy[], isForced: boolean): Promise<ReadonlyMap<SavedCopy, RepublishPreview>> {

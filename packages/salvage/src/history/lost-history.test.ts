@@ -1,5 +1,5 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
-import { type Metadata, REPLICA_SUCCESSION } from '@warren/model'
+import type { Metadata } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
@@ -33,9 +33,7 @@ test('of the queues of a lost history those count that the node led, mirrored, o
   ]
   const member = { id: other, running: false, incarnation: 1 }
   // As far as it is looked at.
-  const featureFlags = new Set([REPLICA_SUCCESSION.name])
   const metadata = {
-    featureFlags,
     queues: () => queues,
     members: () => [member],
     sites: { promotions: 0 },
@@ -53,7 +51,6 @@ test('of the queues of a lost history those count that the node led, mirrored, o
 test('a former mirror that the queue no longer lists is not counted on, because it may have deleted its replica', async () => {
   const queue = { uid: 1, leader: 'a', mirrors: [], parted: ['b'], syncSet: ['a'], epoch: 1, epochs: [], settings: {} }
   const metadata = {
-    featureFlags: new Set([REPLICA_SUCCESSION.name]),
     queues: () => [queue],
     members: () => [],
     sites: { promotions: 0 },
@@ -88,11 +85,10 @@ test.each([
 })
 
 test.each([
-  [{}, [REPLICA_SUCCESSION.name], true],
-  [{ running: true }, [REPLICA_SUCCESSION.name], false],
-  [{ incarnation: 2 }, [REPLICA_SUCCESSION.name], false],
-  [{}, [], false],
-])('a parted mirror with %j under the flags %j is known to have its messages: %s', async (member, flags, isKnown) => {
+  [{}, true],
+  [{ running: true }, false],
+  [{ incarnation: 2 }, false],
+])('a parted mirror with %j is known to have its messages: %s', async (member, isKnown) => {
   const queue = {
     uid: 1,
     leader: 'c',
@@ -104,7 +100,6 @@ test.each([
     settings: {},
   }
   const metadata = {
-    featureFlags: new Set(flags),
     queues: () => [queue],
     members: () => [],
     sites: { promotions: 0 },

@@ -7,7 +7,6 @@
 import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
 import {
   completeReplicas,
-  hasCapability,
   hasLeftSyncSet,
   historyPointOf,
   keepsCopy,
@@ -254,10 +253,7 @@ export function protectingLimits(
  */
 function stillHasMessages(metadata: Metadata, record: QueueRecord, { node, incarnation }: PartedMirror): boolean {
   const member = metadata.member(node)
-  const isListed = hasCapability(metadata.featureFlags, 'ordersSuccessors')
-    ? hasLeftSyncSet(record, node)
-    : record.mirrors.includes(node)
-  return member?.running === false && member.incarnation === incarnation && isListed
+  return member?.running === false && member.incarnation === incarnation && hasLeftSyncSet(record, node)
 }
 
 export async function writeHistory(disk: Disk, history: LostHistory): Promise<void> {

@@ -14,7 +14,6 @@ export interface LostName extends QueueIdentity {
   readonly end: HistoryPoint
 }
 
-/** Needs `WARREN_0_5`. */
 export const NAME_REQUEST: RequestType<{ readonly uid: QueueUid }, { readonly found?: LostName | undefined }> = {
   name: 'lost-name',
   question: jsonObject(({ uid }) => Number.isSafeInteger(uid)),

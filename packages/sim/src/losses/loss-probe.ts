@@ -151,7 +151,7 @@ export class LossProbe {
 
     const selection = { vhost: LOSS_VHOST, queue: compacted.name }
     const list = await saved.list(selection)
-    if (!list.ok || !list.value.entries.some(({ reason }) => reason === MAY_UNDO_DELETION)) return
+    if (!list.entries.some(({ reason }) => reason === MAY_UNDO_DELETION)) return
     this.#world.note('force', selection)
     await saved.republish(selection, { isForced: true })
   }

@@ -12,8 +12,8 @@ export function keepRepublishing(world: World, cluster: SimCluster): void {
   const republish = async (): Promise<void> => {
     const saved = world.pick(cluster.hosts)?.savedMessages
     const dryRun = await saved?.republish({}, { isDryRun: true })
-    if (dryRun?.ok !== true || !dryRun.value.entries.some(({ state }) => state === 'kept')) return
-    world.note('republish', dryRun.value)
+    if (dryRun === undefined || !dryRun.entries.some(({ state }) => state === 'kept')) return
+    world.note('republish', dryRun)
     await saved?.republish({})
   }
   world.repeat(

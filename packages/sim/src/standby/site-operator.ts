@@ -214,8 +214,7 @@ export class SiteOperator {
   ): Promise<SavedList> {
     const deadlineMs = this.#world.nowMs + SALVAGE_MS_MAX
     for (;;) {
-      const result = await this.#ask(this.#sites.all, ({ savedMessages }) => savedMessages?.[command]({}, options))
-      const list = result?.ok === true ? result.value : undefined
+      const list = await this.#ask(this.#sites.all, ({ savedMessages }) => savedMessages?.[command]({}, options))
       if (list?.unanswered.length === 0 && isDone(list)) {
         this.#world.note(
           'now',
@@ -225,7 +224,7 @@ export class SiteOperator {
         return list
       }
       if (this.#world.nowMs > deadlineMs)
-        this.#world.fail(`not within ${SALVAGE_MS_MAX} ms: ${what}: ${JSON.stringify(result)}`)
+        this.#world.fail(`not within ${SALVAGE_MS_MAX} ms: ${what}: ${JSON.stringify(list)}`)
       await this.#cluster.pass(RETRY_MS)
     }
   }

@@ -1,6 +1,5 @@
 /**
- * The causes of a lag that a node learns from heartbeats and handshakes. Each node adds them to its own status. They are
- * not part of the Raft leader's report, because an older version would not know them.
+ * The causes of a lag that a node learns from heartbeats and handshakes. Each node adds them to its own status.
  */
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { StandbyAlarm, StandbyLag } from '../interfaces/status.ts'

@@ -21,8 +21,8 @@ export interface MarkAnswer extends MarkReport {
   readonly isPaused: boolean
   /** The node is republishing messages from the losing side of a partition. */
   readonly isSalvaging: boolean
-  /** The sum for the node's sources, at the time of the answer. Older versions omit it. */
-  readonly writeCount?: number
+  /** The sum for the node's sources, at the time of the answer. */
+  readonly writeCount: number
 }
 
 export const MARK: RequestType<MarkQuestion, MarkAnswer> = {

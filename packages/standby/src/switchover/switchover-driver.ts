@@ -15,7 +15,7 @@
  * listeners. After the last step, the old site could no longer take over again.
  */
 import { assert, type Timer } from '@warren/kernel'
-import { type AdvanceSwitchover, hasCapability, type Switchover } from '@warren/model'
+import type { AdvanceSwitchover, Switchover } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { RoundResult } from '../rounds/round-runner.ts'
 import type { SiteLoad } from './switchover-plan.ts'
@@ -87,12 +87,12 @@ export class SwitchoverDriver {
     if (problems === undefined) return undefined
     if (problems.length > 0) {
       this.#options.log.error('the standby site cannot serve clients: cancelling the switchover', { problems })
-      return this.#cancelFor('cannotServe') // SWITCH-6
+      return { step: 'cancel', reason: 'cannotServe' } // SWITCH-6
     }
 
     // Definitions can change during a long copy, and the pause is the first step that deletes anything.
     const isAtRisk = phase === 'copying' && !isForced && (await this.#options.hasQueuesAtRisk())
-    if (isAtRisk) return this.#cancelFor('queuesAtRisk')
+    if (isAtRisk) return { step: 'cancel', reason: 'queuesAtRisk' }
     if (!this.#isDue) return undefined // The standby site has fallen behind during the verification.
 
     if (phase === 'copying') return { step: 'pause' }
@@ -102,13 +102,6 @@ export class SwitchoverDriver {
     const { nonDurableMessages, unresponsive } = await this.#options.siteLoad()
     if (nonDurableMessages > 0) return { step: 'cancel', reason: 'nonDurableMessages' }
     return unresponsive.length === 0 ? { step: 'finish' } : undefined
-  }
-
-  /** An older member cannot read these reasons, so it gets the closest one that it knows. */
-  #cancelFor(reason: 'cannotServe' | 'queuesAtRisk'): Step {
-    if (hasCapability(this.#options.cluster.current.featureFlags, 'checksSwitchoverReadiness'))
-      return { step: 'cancel', reason }
-    return { step: 'cancel', reason: reason === 'cannotServe' ? 'membership' : 'nonDurableMessages' }
   }
 
   #cancelAfter(begunAt: number, delayMs: number): void {

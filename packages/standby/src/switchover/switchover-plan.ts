@@ -1,13 +1,7 @@
 /** The dry run of a switchover: what it would lose or interrupt, and what prevents it. */
 import { answerPeers, askPeer, jsonObject, NO_PAYLOAD, type RequestType } from '@warren/cluster'
 import { AsyncSlices, ITEM_US, type NodeName, ok, type QueueUid, type VhostName } from '@warren/kernel'
-import {
-  type MemberRecord,
-  previewSwitchover,
-  type QueueRecord,
-  type SiteChangePreview,
-  supportsCapability,
-} from '@warren/model'
+import { type MemberRecord, previewSwitchover, type QueueRecord, type SiteChangePreview } from '@warren/model'
 import type { Dependencies } from '../interfaces/dependencies.ts'
 import type { Obstacle } from '../interfaces/status.ts'
 import { possiblePartition, unreachableStandbys } from '../rounds/cluster-view.ts'
@@ -161,11 +155,9 @@ export class SwitchoverPlanner {
     return effectsOf(previewed.ok ? previewed.value : NO_EFFECTS) // `#refusals` names the cause of a refusal.
   }
 
-  /** Skips the members of an older release, which do not know the request. */
   #readinessOf(members: readonly MemberRecord[]): Promise<readonly NodeReadiness[]> {
-    const asked = members.filter((member) => supportsCapability(member, 'checksSwitchoverReadiness'))
     return Promise.all(
-      asked.map(async (member) => ({ node: member.name, readiness: await this.#ask(member, READINESS) })),
+      members.map(async (member) => ({ node: member.name, readiness: await this.#ask(member, READINESS) })),
     )
   }
 
