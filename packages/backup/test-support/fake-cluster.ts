@@ -1,6 +1,5 @@
 // The cluster as a backup or a restore sees it. The test scripts the answers of the nodes.
 import { crc32 } from 'node:zlib'
-import { ONLINE_BACKUP, PROTOCOL_EXTENSIONS } from '@warren/model'
 import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { BackupService } from '../src/index.ts'
 
@@ -27,7 +26,6 @@ type Question = Record<string, unknown>
 export class FakeCluster {
   readonly time = new ManualTime()
   readonly queues = new Map<number, FakeQueue>()
-  readonly featureFlags = new Set([ONLINE_BACKUP.name, PROTOCOL_EXTENSIONS.name])
   readonly broker = { isStopped: false, isBlocked: () => false, directory: { streams: { crc32 } } }
   readonly asked: { readonly node: string; readonly kind: string; readonly question: Question }[] = []
   /** By the kind of question. Any other question is answered with `true`. */
@@ -49,7 +47,6 @@ export class FakeCluster {
 
   get service(): BackupService {
     const view = {
-      featureFlags: this.featureFlags,
       members: () => ['a', 'b', 'c'].map((id) => ({ id, running: id !== 'c' })),
       member: (id: string) => ({ name: `warren@${id}` }),
       vhost: () => ({}),

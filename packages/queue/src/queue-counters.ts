@@ -93,7 +93,7 @@ export function countRefusal(counts: QueueCounts, message: MessageRef): void {
 export interface ListedCounter {
   readonly name: string
   readonly help: string
-  /** Undefined if the queue does not have the counter, or if an older node leads it. */
+  /** Undefined if the queue does not have the counter. */
   read(statistics: Readonly<Partial<QueueCounts>>): number | undefined
 }
 

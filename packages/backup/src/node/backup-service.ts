@@ -3,7 +3,7 @@
 import type { QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, type QueueUid, type Timer, type Timers, WorkSource } from '@warren/kernel'
-import { hasCapability, MQTT_RETAINED_QUEUE } from '@warren/model'
+import { MQTT_RETAINED_QUEUE } from '@warren/model'
 import type { RetainedLeader } from '@warren/mqtt-state'
 import { StreamDirectory } from '@warren/streams'
 import type { CommitServer, NodeTransactions } from '@warren/transactions'
@@ -236,7 +236,6 @@ export class BackupService {
     const retained =
       sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     const transactions = broker.transactions.of(uid)
-    const allowsLongHeads = hasCapability(metadata.current.featureFlags, 'storesLongHeads')
-    return new QueueRestore(sink, restore, { directory, clock, retained, transactions, allowsLongHeads })
+    return new QueueRestore(sink, restore, { directory, clock, retained, transactions })
   }
 }

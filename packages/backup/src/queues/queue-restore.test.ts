@@ -23,13 +23,7 @@ function entry(name: string | undefined, fields: Partial<MessageEntry> = {}): Me
 }
 
 /** A queue whose next index is 10. `events` has the calls that change it, in order. */
-function setUp({
-  name = 'q',
-  settings = {},
-  transactions = undefined,
-  retained = undefined,
-  allowsLongHeads = true,
-} = {}) {
+function setUp({ name = 'q', settings = {}, transactions = undefined, retained = undefined } = {}) {
   const events: string[] = []
   const messages: { ttlMs: number; ageMs: number; isPersistent: boolean; isMarked: boolean; meta: number }[] = []
   const ids: object[] = []
@@ -76,7 +70,6 @@ function setUp({
     clock: CLOCK,
     transactions,
     retained: index,
-    allowsLongHeads,
   })
   return { restore, queue, notes, events, messages, ids, sync, directory }
 }
@@ -258,18 +251,15 @@ test('a message with an arrival time instead of an age keeps it under a shorter 
   expect(messages).toMatchObject([{ ageMs: 600 }])
 })
 
-test.each([
-  [true, 3],
-  [false, 2],
-])('a message keeps all its BCC keys only if every node can read a long head: %s', async (allowsLongHeads, count) => {
-  const { restore, directory } = setUp({ allowsLongHeads })
+test('a message keeps all its BCC keys in a long head', async () => {
+  const { restore, directory } = setUp()
   const keys = [...'abc'].map((letter) => letter.repeat(100))
   const message = messageOf('key')
-  message.hideKeys(keys, true)
+  message.hideKeys(keys)
   const restored: string[] = []
   directory.enqueueRestored = (_, each) => restored.push(...headHiddenKeys(headAndContent(each), 0))
 
   await restore.write(0, [entry('key', { record: headAndContent(message) })])
 
-  expect(restored).toEqual(keys.slice(0, count))
+  expect(restored).toEqual(keys)
 })

@@ -10,10 +10,7 @@ import {
   HEAD_ARRIVED,
   headArrival,
   headFlags,
-  headHiddenKeys,
   headTtlMs,
-  isLongHead,
-  keysOfShortHead,
   MessageRef,
   NO_TTL,
   writeArrival,
@@ -31,10 +28,8 @@ export interface RestoreTarget {
   readonly bytes: number
   /** This restore has begun to write to the queue, or has reserved it. */
   readonly isClaimed: boolean
-  /** The leader merges retained MQTT messages by topic. Version 0.2.0 sends neither this field nor the next. */
-  readonly merges?: boolean
   /** An MQTT client has connected to the session that the queue belongs to. */
-  readonly hasSessionOwner?: boolean
+  readonly hasSessionOwner: boolean
 }
 
 export interface QueueWrite {
@@ -47,8 +42,6 @@ export interface QueueWrite {
 interface RestoreDependencies {
   readonly directory: QueueSafety & Pick<QueueDirectory, 'enqueueRestored'>
   readonly clock: Clock
-  /** False while a member may be unable to read the head of a message with many BCC keys. */
-  readonly allowsLongHeads: boolean
   /** Defined for the queue of a transactional exchange. */
   readonly transactions: ExchangeTransactions | undefined
   /** Defined for the queue of retained MQTT messages. */
@@ -81,7 +74,6 @@ export class QueueRestore {
       messages: this.#sink.messageCount,
       bytes: storedBytes,
       isClaimed: notes.get(this.#key) !== undefined,
-      merges: this.#merge !== undefined,
       hasSessionOwner: hasSessionOwner(this.#queue),
     }
   }
@@ -190,8 +182,6 @@ export class QueueRestore {
       writeArrival(record, 0, flags, Math.max(0, headArrival(record, 0) - (formerTtlMs - presentTtlMs)))
     }
     message.read(record, 0, record.length)
-    if (isLongHead(record, 0) && !this.#dependencies.allowsLongHeads)
-      message.hideKeys(keysOfShortHead(headHiddenKeys(record, 0)))
     if (formerTtlMs < presentTtlMs) message.limitTo(formerTtlMs)
     if (QUEUE_TYPES[settings.type].isAlwaysDurable) message.persist()
     return message

@@ -81,14 +81,14 @@ const progress = (text: string) => ['state', PROGRESS, text]
 
 test('chunks keep their offsets and times, and a repeated write skips those that the stream has', async () => {
   const { restore, appended } = setUp()
-  expect(restore.target).toEqual({ messages: 0, bytes: 0, isClaimed: false })
+  expect(restore.target).toEqual({ messages: 0, bytes: 0, isClaimed: false, hasSessionOwner: false })
   expect(await restore.write(CHUNKS.slice(0, 1), false)).toEqual({ skipped: 0, isMoved: false })
   expect(await restore.write(CHUNKS, false)).toEqual({ skipped: 2, isMoved: false })
   expect(appended).toEqual([
     { offset: 10, timeMs: 1000, records: 2, tracked: [progress('12 same')] },
     { offset: 12, timeMs: 2000, records: 3, tracked: [progress('15 same')] },
   ])
-  expect(restore.target).toEqual({ messages: 15, bytes: 0, isClaimed: true })
+  expect(restore.target).toEqual({ messages: 15, bytes: 0, isClaimed: true, hasSessionOwner: false })
 })
 
 test('a stream with other messages is appended to only on request, with new offsets', async () => {

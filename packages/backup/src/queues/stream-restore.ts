@@ -48,7 +48,7 @@ export interface StreamWrite {
   readonly skipped: number
   /** The stream has other messages, so the restored ones get new offsets. */
   readonly isMoved: boolean
-  /** The stored offsets and sequences that were not written, because the stream has its own. Version 0.2.0 omits it. */
+  /** Only at the end: the stored offsets and sequences that were not written, because the stream has its own. */
   readonly outdated?: number
 }
 
@@ -92,7 +92,12 @@ export class StreamRestore {
   get target(): RestoreTarget {
     const isClaimed = this.#service.intake.tracking.states.has(this.#name)
     const { leader, intake } = this.#service
-    return { messages: countOffsets(0, leader.log.endOffset, gapsOf(intake.tracking)), bytes: 0, isClaimed }
+    return {
+      messages: countOffsets(0, leader.log.endOffset, gapsOf(intake.tracking)),
+      bytes: 0,
+      isClaimed,
+      hasSessionOwner: false,
+    }
   }
 
   /** Resolves once the chunks are committed. Undefined if the stream has other messages and `mayAppend` is false. */

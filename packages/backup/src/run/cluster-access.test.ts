@@ -1,5 +1,4 @@
 import { fail, ok } from '@warren/kernel'
-import { ONLINE_BACKUP } from '@warren/model'
 import { expect, test } from 'vitest'
 import { answered, FakeCluster } from '../../test-support/fake-cluster.ts'
 import { ClusterAccess } from './cluster-access.ts'
@@ -31,14 +30,6 @@ test('a refused proposal is not repeated', async () => {
   const error = { kind: 'noSuchVhost', vhost: 'v' }
 
   await expect(propose(fail(error), ok())).rejects.toThrow(/^subject: .*vhost v not found/)
-})
-
-test('a feature flag that another node has just enabled counts', async () => {
-  const { cluster, access } = setUp()
-  cluster.featureFlags.delete(ONLINE_BACKUP.name)
-  cluster.onBarrier = () => void cluster.featureFlags.add(ONLINE_BACKUP.name)
-
-  await expect(access.requireFeatureFlags()).resolves.toBeUndefined()
 })
 
 test('a stopping node makes no further attempt', async () => {

@@ -1,6 +1,6 @@
 /** The cluster as a backup or a restore uses it: questions that are repeated across leader changes, within a deadline. */
 import type { NodeId } from '@warren/kernel'
-import { type Command, domainErrorText, type Metadata, missingFlagFor, type QueueRecord } from '@warren/model'
+import { type Command, domainErrorText, type Metadata, type QueueRecord } from '@warren/model'
 import { BackupError, queueLabel, UnavailableError } from '../backup-error.ts'
 import { NO_DATA } from '../format/records.ts'
 import type { BackupService } from '../node/backup-service.ts'
@@ -39,15 +39,6 @@ export class ClusterAccess {
 
   nodeName(node: NodeId): string {
     return this.metadata.member(node)?.name ?? node
-  }
-
-  async requireFeatureFlags(): Promise<void> {
-    await this.persist(() => this.barrier())
-    const missing = missingFlagFor(this.metadata.featureFlags, 'backsUpOnline', 'storesExtensions')
-    if (missing === undefined) return
-    throw new BackupError(
-      `the feature flag '${missing}' is not enabled. Upgrade all nodes, and then run: ctl enable_feature_flag all`,
-    )
   }
 
   /** Repeats `attempt` until it has no setback, or has had them for too long. */

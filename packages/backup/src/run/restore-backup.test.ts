@@ -1,6 +1,5 @@
 import { ByteWriter } from '@warren/codec'
 import { fail, ok } from '@warren/kernel'
-import { ONLINE_BACKUP } from '@warren/model'
 import { expect, test } from 'vitest'
 import { chunkOf, messageOf } from '../../test-support/backup-fakes.ts'
 import { answered, FakeCluster } from '../../test-support/fake-cluster.ts'
@@ -103,18 +102,15 @@ test.each([
   expect(cluster.questions('claim')).toEqual(ids.map((id) => ({ uid: 2, restore: id })))
 })
 
-test('a restore is refused while a feature flag is disabled, or if its plan fails', async () => {
-  const { cluster, restore, changes } = setUp()
+test('a restore is refused if its plan fails', async () => {
+  const { restore, changes } = setUp()
   expect(await restore(TWO_QUEUES, { plan: async () => fail('no such vhost') })).toEqual(fail('no such vhost'))
-  cluster.featureFlags.delete(ONLINE_BACKUP.name)
-  expect((await restore(TWO_QUEUES)).error).toContain(`the feature flag '${ONLINE_BACKUP.name}' is not enabled`)
   expect(changes()).toEqual([])
 })
 
 test.each([
   ['has an owner', true, true],
   ['has no owner', false, false],
-  ['is led by a version that does not report owners', undefined, true],
   ['has been deleted', 'deleted', false],
 ])('the plan learns whether an MQTT session may be in use: its queue %s', async (_, reported, expected) => {
   const { cluster, restore } = setUp()
@@ -264,8 +260,6 @@ test.each([
   [{ isMoved: true }, 1, [MOVED]],
   [{ outdated: 2 }, 1, [`${LABEL} keeps 2 offsets or sequences that clients have stored since the backup`]],
   [{ outdated: 0 }, 1, []],
-  [{}, 1, [`${LABEL} has the stored offsets of the backup: its leader's version does not keep newer ones`]],
-  [{}, 0, []],
 ])('the end of a stream with the answer %j and %i stored offsets has its warning', async (answer, count, warnings) => {
   const { cluster, restore } = setUp()
   cluster.answers.finishStream = () => answered({ skipped: 0, isMoved: false, ...answer })

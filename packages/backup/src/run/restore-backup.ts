@@ -82,14 +82,14 @@ export function restoreBackup(
 }
 
 async function restore(cluster: ClusterAccess, options: RestoreOptions): Promise<RestoreSummary> {
-  await cluster.requireFeatureFlags()
+  await cluster.persist(() => cluster.barrier())
   const reader = new RecordReader(options.read, options.messageBytesMax)
   const { head: header } = await reader.next()
   if (header.kind !== 'header') throw reader.invalid('the header is missing')
   const { queues, documents, next } = await readOutline(reader)
   const hasSessionOwner = async (queue: QueueRecord): Promise<boolean> => {
     const target = await cluster.askLeader(queue, 'inspect', { uid: queue.uid, restore: header.id })
-    return target !== undefined && target.value.hasSessionOwner !== false
+    return target?.value.hasSessionOwner === true
   }
   const plan = unwrap(
     await options.plan({ queues: [...queues, ...(header.skipped ?? [])], documents, hasSessionOwner }),
@@ -299,13 +299,10 @@ class RestoreWriter {
     if (!section.queue.isStream) throw this.#reader.invalid('its queue is not a stream')
     const written = await this.#write(section, 'finishStream', { state })
     this.#streamWritten(section, written)
-    if (written === undefined || written.isMoved || written.outdated === 0) return
+    const outdated = written?.outdated ?? 0
+    if (outdated === 0) return
     const label = queueLabel(section.queue)
-    if (written.outdated !== undefined) {
-      this.#warn(`${label} keeps ${written.outdated} offsets or sequences that clients have stored since the backup`)
-    } else if (state.offsets.length > 0) {
-      this.#warn(`${label} has the stored offsets of the backup: its leader's version does not keep newer ones`)
-    }
+    this.#warn(`${label} keeps ${outdated} offsets or sequences that clients have stored since the backup`)
   }
 
   #streamWritten({ queue }: Section, written: StreamWrite | undefined): void {

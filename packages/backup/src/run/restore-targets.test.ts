@@ -57,11 +57,7 @@ test.each([
   ['the dropped messages of a queue that is named like an exchange', { name: 'amq.dropped.taken' }],
   ['the queue of an existing exchange', { name: 'amq.delayed.taken', settings: {} }],
   ['an empty compacted stream', { isStream: true, settings: COMPACTED }],
-  ['an empty queue of retained messages on an old node', { name: MQTT_RETAINED_QUEUE, settings: {} }],
-  [
-    'retained messages that their leader merges',
-    { name: MQTT_RETAINED_QUEUE, settings: {}, target: { ...USED, merges: true } },
-  ],
+  ['retained messages that their leader merges', { name: MQTT_RETAINED_QUEUE, settings: {}, target: USED }],
   [
     'a queue that reaches its limits exactly',
     { settings: limited({ messagesMax: 3, messageBytesMax: 30 }), target: USED, rules: APPEND },
@@ -81,7 +77,6 @@ test.each([
   ['is exclusive to a connection', { settings: {}, record: { exclusiveOwner: {} } }],
   ['is a stream, unlike in the backup', { settings: { stream: {} } }],
   ['is not a stream, unlike in the backup', { isStream: true, settings: {} }],
-  ['Upgrade that node', { name: MQTT_RETAINED_QUEUE, settings: {}, target: USED, rules: APPEND }],
   ['compaction would replace', { isStream: true, settings: COMPACTED, target: USED }],
   ['20 bytes, and its max-length-bytes is 19', { bytesMax: 19 }],
   [

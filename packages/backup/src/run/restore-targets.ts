@@ -15,7 +15,6 @@ import {
   retainedFrom,
   SCHEDULE_QUEUE,
   servedResource,
-  withCopiedPriorities,
 } from '@warren/model'
 import { BackupError, listed, queueLabel } from '../backup-error.ts'
 import type { QueueHead } from '../format/records.ts'
@@ -24,7 +23,7 @@ import { type ClusterAccess, inGroups } from './cluster-access.ts'
 import { dropLimitsOf } from './take-backup.ts'
 
 const SELECTION_ADVICE = 'To restore only some queues, use --queue, --queue-pattern or --vhost.'
-const EMPTY: RestoreTarget = { messages: 0, bytes: 0, isClaimed: false }
+const EMPTY: RestoreTarget = { messages: 0, bytes: 0, isClaimed: false, hasSessionOwner: false }
 
 /** A queue of the backup, with the vhost and the name under which it is restored. */
 export interface BackedUpQueue extends QueueHead {
@@ -124,7 +123,7 @@ export class RestoreTargets {
       serverNamed: isReservedName(name),
       leader: this.#cluster.service.dependencies.nodeId,
       mirrors: [],
-      ...(isQuorum ? withCopiedPriorities(queue.defaultPriorities ?? 2, this.#cluster.metadata.featureFlags) : {}),
+      ...(isQuorum ? { quorumDefaults: { priorities: queue.defaultPriorities ?? 2 } } : {}),
     }
   }
 
@@ -149,11 +148,7 @@ export class RestoreTargets {
     if (record !== undefined && isStream(record) !== queue.isStream) {
       return `is ${queue.isStream ? 'not ' : ''}a stream, unlike in the backup. Use --to-queue to restore it under another name.`
     }
-    if (record !== undefined && queue.name === MQTT_RETAINED_QUEUE) {
-      return target.messages === 0 || target.merges === true
-        ? undefined
-        : 'is not empty, and its leader runs a version that would replace newer retained messages. Upgrade that node.'
-    }
+    if (record !== undefined && queue.name === MQTT_RETAINED_QUEUE) return undefined // Its leader merges them by topic.
     if (target.messages > 0 && record !== undefined && isCompacted(record)) {
       return 'is not empty, and compaction would replace its newer messages by the restored ones. Use --to-queue to restore it under another name.'
     }

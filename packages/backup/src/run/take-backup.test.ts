@@ -162,14 +162,6 @@ test.each([
   expect(decodeTable(data, 0, data.length).value).toEqual(plainToTable({ name }))
 })
 
-test('no snapshot is opened without the feature flags', async () => {
-  const { cluster, backUp } = setUp()
-  cluster.featureFlags.clear()
-
-  expect((await backUp()).error).toContain('ctl enable_feature_flag all')
-  expect(cluster.asked).toEqual([])
-})
-
 test('each attempt has a snapshot of its own, and closes it', async () => {
   const { cluster, answers, backUp } = setUp()
   answers.seal = inTurn(answered([null]), answered([SEALED]))

@@ -75,7 +75,7 @@ class BackupWriter {
 
   async run(): Promise<BackupSummary> {
     const cluster = this.#cluster
-    await cluster.requireFeatureFlags()
+    await cluster.persist(() => cluster.barrier())
     const { clock } = cluster.service.dependencies
     const skipsAtMs = clock.nowMs() + SKIP_AFTER_MS
     const maySkip = (queue: QueueRecord): boolean => {

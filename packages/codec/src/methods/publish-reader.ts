@@ -6,7 +6,7 @@ const EXCHANGE_OFFSET = 6 // Class, method and ticket come first.
 /** The bits of the byte at `publishBitsOffset`. */
 export const PUBLISH_MANDATORY = 1
 export const PUBLISH_IMMEDIATE = 2
-/** Only in stored content: the routing key is an MQTT topic. No client receives the bits, and older versions ignore it. */
+/** Only in stored content: the routing key is an MQTT topic. No client receives the bits. */
 export const PUBLISH_FROM_MQTT = 0x80
 
 /** Returns `class << 16 | method`, or 0 if the payload is shorter than four bytes. */

@@ -15,10 +15,9 @@
  *     u8  moreFlags   optional, and only without bit 4. Bit 0: `ZERO_PRIORITY`
  *
  * A head with keys has no place for `moreFlags`. It states `ZERO_PRIORITY` by repeating a key, which does not change how
- * an older version routes the message.
+ * the message is routed.
  *
  * A head whose keys do not fit that form is long. Its keys follow `u32 headBytes`, and each has a length of four bytes.
- * Versions before 0.4.0 cannot read a long head, so none is written until the feature flag `warren_0.4.0` is enabled.
  *
  * Later versions may append fields and use more bits, but must not change these. A reader therefore finds the content
  * through `headBytes`, and a record is always forwarded whole.
@@ -95,28 +94,10 @@ export function writeHead(
   return at + headBytes
 }
 
-/** The keys that fit a short head, which every version can read. */
-export function keysOfShortHead(keys: readonly string[]): readonly string[] {
-  const fitting: string[] = []
-  let bytes = 0
-  for (const key of keys) {
-    const keyBytes = 1 + Buffer.byteLength(key)
-    if (bytes + keyBytes > SHORT_KEYS_BYTES_MAX) continue
-    bytes += keyBytes
-    fitting.push(key)
-  }
-  return fitting
-}
-
-/**
- * The keys as a head with this `priority` stores them. Unless `mayBeLong`, `ZERO_PRIORITY` is omitted if it would make the
- * head long: no queue distinguishes it before long heads are allowed.
- */
-export function keysToStore(keys: readonly string[], priority: number, mayBeLong: boolean): readonly string[] {
+/** The keys as a head with this `priority` stores them. */
+export function keysToStore(keys: readonly string[], priority: number): readonly string[] {
   const distinct = [...new Set(keys)]
-  if (priority !== ZERO_PRIORITY) return distinct
-  const marked = [...distinct, ...distinct.slice(0, 1)]
-  return mayBeLong || keysOfShortHead(marked).length === marked.length ? marked : distinct
+  return priority === ZERO_PRIORITY ? [...distinct, ...distinct.slice(0, 1)] : distinct
 }
 
 /** Encodes the part of a head that follows its TTL. The size of the result says whether the head is long. */

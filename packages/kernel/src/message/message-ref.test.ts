@@ -6,7 +6,6 @@ import {
   headPriority,
   isLongHead,
   isRecord,
-  keysOfShortHead,
   MESSAGE_HEAD_BYTES_MIN,
   NO_TTL,
   writeHead,
@@ -49,7 +48,7 @@ test.each([1, 234, 235, 236, 70_000])('a key of %i bytes is kept whole, also whe
   message.hideKeys(keys)
   const record = Buffer.alloc(message.recordBytes)
   message.write(record, 0)
-  expect(isLongHead(record, 0), 'a short head where it suffices').toBe(keysOfShortHead(keys).length === 0)
+  expect(isLongHead(record, 0), 'a short head where it suffices').toBe(bytes > 234)
 
   message.read(record, 0, record.length)
   message.limitTo(500)
@@ -172,9 +171,9 @@ test.each([
   for (const priority of [0, ZERO_PRIORITY, 255]) {
     const message = new MessageRef()
     message.begin(Buffer.from('text'), 0, 4, true, 4, priority, ttlMs)
-    if (keys.length > 0) message.hideKeys(keys, true)
+    if (keys.length > 0) message.hideKeys(keys)
     const read = arrived(message, 5000)
-    expect(read.source[1], 'the byte that an older version reads').toBe(priority & 255)
+    expect(read.source[1], 'the priority byte').toBe(priority & 255)
     read.limitTo(100) // Makes a new head.
 
     const rewritten = arrived(read, 5000)
@@ -182,13 +181,6 @@ test.each([
     expect(headHiddenKeys(rewritten.source, 0)).toEqual([...new Set(keys)])
     expect(rewritten.source.toString('utf8', rewritten.contentStart)).toBe('text')
   }
-})
-
-test('priority 0 makes no head long that an older version must read', () => {
-  const message = new MessageRef()
-  message.begin(Buffer.from('text'), 0, 4, true, 4, ZERO_PRIORITY, NO_TTL)
-  message.hideKeys(['k'.repeat(200)])
-  expect(isLongHead(arrived(message, 5000).source, 0)).toBe(false)
 })
 
 test.each([

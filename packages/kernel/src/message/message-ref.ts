@@ -26,7 +26,6 @@ import {
   headHiddenKeys,
   headPriority,
   headTtlMs,
-  isLongHead,
   keysToStore,
   NO_TTL,
   RECENT_DEATHS_MAX,
@@ -229,9 +228,9 @@ export class MessageRef {
   }
 
   /** Stores the BCC keys of a publish in its head. Consumers do not see them, but dead-lettering routes by them. */
-  hideKeys(keys: readonly string[], mayBeLong = false): void {
+  hideKeys(keys: readonly string[]): void {
     this.#headStart = NO_HEAD
-    this.#hiddenKeys = encodeHiddenKeys(keysToStore(keys, this.priority, mayBeLong))
+    this.#hiddenKeys = encodeHiddenKeys(keysToStore(keys, this.priority))
     this.#flags |= HEAD_HIDDEN_KEYS
   }
 
@@ -239,7 +238,7 @@ export class MessageRef {
   limitTo(ttlMs: number): void {
     if (this.#headStart !== NO_HEAD) {
       const keys = headHiddenKeys(this.source, this.#headStart)
-      this.#hiddenKeys = encodeHiddenKeys(keysToStore(keys, this.priority, isLongHead(this.source, this.#headStart)))
+      this.#hiddenKeys = encodeHiddenKeys(keysToStore(keys, this.priority))
       this.#headStart = NO_HEAD
     }
     this.ttlMs = ttlMs

@@ -193,8 +193,8 @@ export const CAUSES = {
   },
   unreported: {
     group: 'failure',
-    meaning: "The queue's leader runs another version, and reported no known cause.",
-    remedy: 'Finish the upgrade, and enable all feature flags.',
+    meaning: "The queue's leader runs a newer version, and reported an unknown cause.",
+    remedy: 'Finish the upgrade.',
   },
 
   // Defences

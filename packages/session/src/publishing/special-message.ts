@@ -173,7 +173,7 @@ export function examinedMessage(
     const changed = changedContent(scope, source, start, end, changes)
     message.begin(changed, 0, changed.length, isPersistent, bodyBytes, priority, ttlMs)
   }
-  if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys, true)
+  if (hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
   return message as CheckedMessage
 }
 
