@@ -140,7 +140,7 @@ export interface ConsumerFacts {
   readonly active: boolean
 }
 
-/** Streams, remote handles and older nodes report only the counters that are mandatory here. */
+/** Streams and remote handles report only the counters that are mandatory here. */
 export interface QueueStatistics extends Readonly<Partial<QueueCounts>> {
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
@@ -179,8 +179,8 @@ interface StreamStatistics {
   readonly endOffset: number
   /** The number of open readers on each node that has any, by node id. */
   readonly readers: Readonly<Record<string, number>>
-  /** Meaningful only on the leader's node, whose clock they come from. Absent from older nodes. */
-  readonly activity?: Readonly<ActivityTimes>
+  /** Meaningful only on the leader's node, whose clock they come from. */
+  readonly activity: Readonly<ActivityTimes>
 }
 
 export type QueueError =

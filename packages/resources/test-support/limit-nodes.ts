@@ -1,7 +1,7 @@
 /** Nodes that share limits and answer each other's usage requests when time passes. */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
 import { fail, type NodeId } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
+import { USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import { fake, ManualTime } from '@warren/testkit/fakes'
 import { type LimitOwner, LimitTable } from '../src/limits/limit-table.ts'
 
@@ -13,12 +13,11 @@ export function limitNodes(...names: string[]) {
   const parameters = new Map<LimitOwner, object>()
   const handlers = new Map<string, RequestHandler>()
   const listeners: ((events: object[]) => void)[] = []
-  const featureFlags = new Set(FEATURE_FLAG_NAMES)
   const members = () => names.map((id) => ({ id, running: true }))
 
   const nodes = (names as NodeId[]).map((nodeId) => {
     const metadata = fake<MetadataAccess>({
-      current: { featureFlags, members, parameters: () => parameters.values() },
+      current: { members, parameters: () => parameters.values() },
       reachable: () => true,
       onEvents: (listener) => {
         listeners.push((events) => listener(fake(events), 0))
@@ -51,5 +50,5 @@ export function limitNodes(...names: string[]) {
     for (const listener of listeners) listener([{ kind, parameter }])
   }
 
-  return { time, nodes, featureFlags, setLimits, removeLimits }
+  return { time, nodes, setLimits, removeLimits }
 }

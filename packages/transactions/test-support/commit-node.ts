@@ -15,7 +15,7 @@ import {
   RefusalRecorder,
   type Result,
 } from '@warren/kernel'
-import { ATOMIC_COMMITS, type Command, type QueueRecord } from '@warren/model'
+import type { Command, QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { fake, ManualTime } from '@warren/testkit/fakes'
 import { expect } from 'vitest'
@@ -205,7 +205,6 @@ export class CommitNode {
   readonly time = new ManualTime()
   readonly turn = new Turn(this.time)
   readonly queues = new Map<number, FakeQueue>()
-  readonly featureFlags = new Set<string>([ATOMIC_COMMITS.name])
   /** The bytes that are charged to the node's account. */
   readonly memory = new NodeMemory({ soon: () => {} })
   /** Higher uids belong to queues that this node may not know yet. */
@@ -254,7 +253,6 @@ export class CommitNode {
   readonly barriers: ((error?: object) => void)[] = []
   /** The metadata. A test changes `lineage` or `apart` for a partition whose sides keep serving. */
   readonly metadata = {
-    featureFlags: this.featureFlags,
     lineage: 0,
     apart: [] as string[],
     sites: { promotions: 0 },

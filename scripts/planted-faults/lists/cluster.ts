@@ -216,7 +216,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/salvage-counts-on-a-deleted-replica',
     file: 'packages/salvage/src/history/lost-history.ts',
-    original: ' && isListed',
+    original: ' && hasLeftSyncSet(record, node)',
     faulty: '',
     test: 'packages/salvage/src/history/lost-history.test.ts',
   },

@@ -425,8 +425,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/later-deliveries-overtake-a-damaged-copy',
     file: 'packages/broker/src/queues/remote/peers/client/remote-consumer.ts',
-    original: '!this.#client.canRewind()',
-    faulty: 'true',
+    original: 'this.#stashHead -= 1 // The message is returned together with the later ones.',
+    faulty: 'return this.#giveBack([stashed])',
     test: 'packages/broker/src/queues/directory/roles/damage-handler.test.ts',
   },
 ]

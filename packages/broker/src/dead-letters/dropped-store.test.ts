@@ -129,14 +129,6 @@ test.each([
   expect(proposals).toHaveLength(count)
 })
 
-test('nothing is retained until the feature flag is enabled', () => {
-  const { node, store } = storeOf()
-
-  node.metadata.featureFlags.clear()
-
-  expect(store.settings).toBeUndefined()
-})
-
 test('an exchange policy with only a size limit retains messages without a time limit', () => {
   const { node, store } = storeOf({ name: 'amq.delayed.x' })
 

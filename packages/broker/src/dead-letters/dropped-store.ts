@@ -8,7 +8,6 @@ import {
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
-  hasCapability,
   isDelayQueue,
   isTransactionQueue,
   type KeepDroppedSettings,
@@ -40,15 +39,11 @@ export class DroppedStore {
     this.#dependencies = dependencies
   }
 
-  /**
-   * Undefined if the source retains nothing or was deleted, or while older members would not recognise a retention
-   * queue.
-   */
+  /** Undefined if the source retains nothing or was deleted. */
   get settings(): KeepDroppedSettings | undefined {
     const { current: metadata } = this.#dependencies.metadata
     const { record } = this.#source
-    const isOn = hasCapability(metadata.featureFlags, 'retainsDropped') && metadata.queueByUid(record.uid) !== undefined
-    return isOn ? keepDroppedOf(metadata, record) : undefined
+    return metadata.queueByUid(record.uid) === undefined ? undefined : keepDroppedOf(metadata, record)
   }
 
   /** False while the queue is being declared; the source's flush is scheduled when it exists. */

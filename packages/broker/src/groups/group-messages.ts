@@ -107,7 +107,7 @@ export interface GroupReply {
   readonly firstOffset?: number
   /** The group has or had an offset, or has had a member. */
   readonly isKnown?: boolean
-  /** The stream has dropped the group's position, which retention had passed. Older nodes omit it. */
+  /** The stream has dropped the group's position, which retention had passed. */
   readonly isForgotten?: true | undefined
   readonly groups?: readonly GroupFacts[]
   readonly refusal?: 'tooManyGroups' | 'inUse'

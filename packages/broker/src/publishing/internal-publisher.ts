@@ -22,7 +22,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { hasCapability, INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
+import { INTERNAL_PUBLISHERS, isDelayQueue, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { PartFailure } from '../confirm-parts.ts'
@@ -377,9 +377,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     if (ttlMs !== undefined) message.limitTo(ttlMs)
     if (isDeadLetter === true) message.markAsDeadLetter(recentDeaths)
     if (publication.isReplacement === true) message.markAsReplacement()
-    if (hiddenKeys !== undefined && hiddenKeys.length > 0) {
-      message.hideKeys(hiddenKeys, hasCapability(this.#options.metadata.current.featureFlags, 'storesLongHeads'))
-    }
+    if (hiddenKeys !== undefined && hiddenKeys.length > 0) message.hideKeys(hiddenKeys)
   }
 
   #answered({ publish, queue }: Part<Message>, isSafe: boolean): void {

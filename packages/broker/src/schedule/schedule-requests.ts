@@ -10,7 +10,7 @@
  */
 import { type Answered, BatchedRequest, type RequestDependencies } from '@warren/cluster'
 import type { QueueUid } from '@warren/kernel'
-import { isBelowMinimum, type QueueRecord, SCHEDULE_QUEUE, supportsCapability } from '@warren/model'
+import { isBelowMinimum, type QueueRecord, SCHEDULE_QUEUE } from '@warren/model'
 import type { PartFailure } from '../confirm-parts.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { LocalHandle } from '../queues/leader/local-handle.ts'
@@ -58,8 +58,7 @@ export class ScheduleRequests {
     const schedule = this.#dependencies.metadata.current.queue(vhost, SCHEDULE_QUEUE)
     if (schedule === undefined) return false
 
-    if (this.#hasOlderLeader(schedule)) this.#dependencies.timers.soon(() => done(true))
-    else this.#awaited.askLeader({ uid: schedule.uid, target }, (answer) => done(answer !== false))
+    this.#awaited.askLeader({ uid: schedule.uid, target }, (answer) => done(answer !== false))
     return true
   }
 
@@ -100,7 +99,6 @@ export class ScheduleRequests {
     }
 
     if (current === undefined) done({ cause: 'queueDeleted', queue })
-    else if (this.#hasOlderLeader(current)) done(undefined)
     else if (current.state === 'down') {
       // A queue that is down cannot expire. It returns in a new epoch, which voids a proposed deletion (DELETE-1).
       metadata.barrier((error) => {
@@ -113,10 +111,6 @@ export class ScheduleRequests {
         else done(willWait ? undefined : { cause: 'queueDeleted', queue })
       })
     }
-  }
-
-  #hasOlderLeader({ leader }: QueueRecord): boolean {
-    return !supportsCapability(this.#dependencies.metadata.current.member(leader), 'tracksDelayedMessages')
   }
 
   /** `use` gets the queue if this node leads it. The read barrier keeps a leader that has been replaced from answering. */

@@ -1,7 +1,7 @@
 /** One node as the broker's own publishers see it. The test answers each publish and each barrier. */
 import { tableToPlain } from '@warren/codec'
 import { MessageRef, RefusalRecorder, Scheduler, SILENT_LOG } from '@warren/kernel'
-import { KEEP_DROPPED, type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
 import { fake, ManualTime } from '@warren/testkit/fakes'
@@ -55,7 +55,6 @@ export class PublishingNode {
   }
   readonly metadata = {
     lineage: 3,
-    featureFlags: new Set([KEEP_DROPPED.name]),
     router: { routeInternally: this.#route, routeCommitted: this.#route, takeExaminedCount: () => 0 },
     queue: (_vhost: string, name: string) => this.queues.get(name),
     queueByUid: (uid: number) => [...this.queues.values()].find((queue) => queue.uid === uid),

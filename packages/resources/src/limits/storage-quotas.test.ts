@@ -226,17 +226,6 @@ test.each(['a', 'b'])('a poll measures the streams on node %s', (node) => {
   expectFree(quotas, 1_000)
 })
 
-test('growth is not reported while older nodes may be members', () => {
-  const { quotas, b, time, featureFlags } = open(VHOST)
-  featureFlags.clear()
-
-  b.quotas.takes(QUEUE, 600)
-  b.stored.add(1, 600, 1)
-  time.advance(20)
-
-  expectFree(quotas, 1_600)
-})
-
 test('the limit still applies after the queues of its owner have been empty', () => {
   const { quotas, stored } = open(VHOST)
   stored.add(1, 10, 1)

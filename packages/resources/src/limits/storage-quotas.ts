@@ -12,7 +12,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, Timer, Timers } from '@warren/kernel'
-import { hasCapability, isStream, type QueueRecord } from '@warren/model'
+import { isStream, type QueueRecord } from '@warren/model'
 import { isSet, type LimitOwner, type LimitTable, limitReachedText } from './limit-table.ts'
 import type { OwnerTotals, StoredTotals } from './stored-totals.ts'
 import { answerUsage, askUsage } from './usage-requests.ts'
@@ -142,7 +142,7 @@ export class StorageQuotas {
   }
 
   /**
-   * Hot. Call it on the publisher's node before a message is sent to its targets. Streams, commits and older nodes
+   * Hot. Call it on the publisher's node before a message is sent to its targets. Streams and commits
    * refuse without a reason, so this names the limit that the message will probably exceed. It decides nothing.
    */
   predictRefusal(targets: readonly Target[], bytes: number): string | undefined {
@@ -293,7 +293,6 @@ export class StorageQuotas {
   #reportGrowth(quota: Quota): void {
     if (!this.#isRunning || quota.unreportedBytes < quota.maxBytes * REPORTED_FRACTION) return
     quota.unreportedBytes = 0
-    if (!hasCapability(this.#options.metadata.current.featureFlags, 'reportsQuotaGrowth')) return
     askUsage(this.#options, REQUESTS[quota.here.kind].grown, [quota.here.name], () => {})
   }
 

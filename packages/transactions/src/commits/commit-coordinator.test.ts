@@ -1,4 +1,3 @@
-import { WARREN_0_4 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { CommitNode, partText, refused } from '../../test-support/commit-node.ts'
 import { ABSENT, type Answer, DELETED, DONE, INCOMPLETE, UNKNOWN, UNSENT } from './commit-protocol.ts'
@@ -296,11 +295,9 @@ test('the end of a replaced coordinator does not remove its successor', () => {
   expect(server.size).toBe(1)
 })
 
-/** The coordinator's part has only a message, and a client's node of 0.4.0 reports that the others only acknowledge. */
+/** The coordinator's part has only a message. */
 function writtenWithMessage() {
-  const node = new CommitNode()
-  node.featureFlags.add(WARREN_0_4.name)
-  const commit = begun({ own: partText(['m']), acknowledging: [2, 3] }, node)
+  const commit = begun({ own: partText(['m']) })
   commit.respond(DONE, DONE)
   return commit
 }
@@ -314,12 +311,6 @@ test('the own messages share the sync of the decision (DECIDE-2)', () => {
   own.stored()
   expect(own.claims).toEqual({})
   expect(two.requests).toEqual([APPLY])
-})
-
-test('without the feature flag, the own messages follow the sync of the decision', () => {
-  const { own, respond } = begun({ own: partText(['m']) })
-  respond(DONE, DONE)
-  expect(own.effects).toEqual([])
 })
 
 test('the answer waits for parts that only acknowledge (DECIDE-5)', () => {

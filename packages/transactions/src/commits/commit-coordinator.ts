@@ -14,7 +14,7 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, assertNever, type QueueUid } from '@warren/kernel'
-import { hasCapability, isStream } from '@warren/model'
+import { isStream } from '@warren/model'
 import {
   type Answer,
   type Answered,
@@ -143,9 +143,7 @@ export class CommitCoordinator {
     this.#state = 'storing'
     const stored = (isSafe: boolean): void => this.#stored(isSafe)
 
-    // An older mirror can drop the decision without its messages (`Replica`, REPLICA-8).
-    const areMirrorsCurrent = hasCapability(this.#host.metadata.current.featureFlags, 'shortensCommits')
-    if (areMirrorsCurrent && part.isInvisibleUntilSafe) part.storeAndApply(text, stored)
+    if (part.isInvisibleUntilSafe) part.storeAndApply(text, stored)
     else part.store(text, stored)
   }
 

@@ -1,6 +1,6 @@
 /**
  * Makes the concurrent two-phase commits of this node's clients on the same queues as one commit, a *group*, which needs
- * the notes, requests and syncs of one. The group is atomic, so each member is. Other nodes, older versions, backups,
+ * the notes, requests and syncs of one. The group is atomic, so each member is. Other nodes, backups,
  * salvage and the standby site see an ordinary commit, and no format changes.
  *
  *   a few commits start alone -> further ones wait for them -> the waiting ones start as a group -> its clients return

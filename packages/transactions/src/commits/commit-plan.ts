@@ -1,5 +1,4 @@
 /** Chooses the way in which a commit is made (`Committer`, COMMIT-3 and COMMIT-5 to COMMIT-7). */
-import { hasCapability } from '@warren/model'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 
 /** Each queue's messages are encoded and stored as text in one turn. This many bytes take about 100 ms. */
@@ -44,8 +43,8 @@ export interface CommitShape extends CommitSize {
 export type CommitPlan =
   /** One block of this node's message log. */
   | { readonly kind: 'oneBlock' }
-  /** Like confirmed publishes. For `notAtomic`, the caller's settlements follow separately. */
-  | { readonly kind: 'singlePublish' | 'notAtomic' }
+  /** Like a confirmed publish. */
+  | { readonly kind: 'singlePublish' }
   /** One request to the queue's leader (`AcknowledgementCommit`). */
   | { readonly kind: 'acknowledgements' }
   /** A `TwoPhaseCommit`, whose decision is stored in one of its own queues or in the vhost's commit queue. */
@@ -55,19 +54,16 @@ export type CommitPlan =
   /** The rest of a staged commit cannot be staged again. */
   | { readonly kind: 'tooLarge' }
 
-export function planOf(shape: CommitShape, featureFlags: ReadonlySet<string>): CommitPlan {
-  const hasPhases = hasCapability(featureFlags, 'commitsAtomically')
-
-  // COMMIT-3, COMMIT-7. Without staging, the alternative to a long block takes as long, and is not atomic.
-  const isLong = hasPhases && shape.messages + shape.copies > ONE_BLOCK_WORK_MAX
+export function planOf(shape: CommitShape): CommitPlan {
+  // COMMIT-3, COMMIT-7.
+  const isLong = shape.messages + shape.copies > ONE_BLOCK_WORK_MAX
   const fitsOneBlock = shape.loggedBytes <= GROUP_BYTES_MAX && !isLong
   if (shape.isOnThisNode && fitsOneBlock) return { kind: 'oneBlock' }
 
   // COMMIT-5. A nack does not prove a rollback, so a single message that may be refused needs two phases.
   if (shape.isSinglePublish && !shape.mayBeRefusedRemotely) return { kind: 'singlePublish' }
-  if (!hasPhases) return { kind: 'notAtomic' }
   const isOneRecord = shape.soleQueueAcks > 0 && shape.soleQueueAcks <= ONE_RECORD_ACKS_MAX
-  if (isOneRecord && hasCapability(featureFlags, 'shortensCommits')) return { kind: 'acknowledgements' }
+  if (isOneRecord) return { kind: 'acknowledgements' }
 
   // COMMIT-7
   const hasManyCopies = shape.copies > TWO_PHASE_COPIES_MAX && !shape.isRestOfStaged

@@ -44,7 +44,7 @@ export interface CommitRequest extends Attempt {
   readonly others: readonly QueuePart[]
   /** EXPIRY-3. The commit fails if one of these queues has been deleted. */
   readonly required?: readonly QueueUid[]
-  /** The client's node has prepared all other parts, whose texts are empty (SERVE-5). It needs `warren_0.4.0`. */
+  /** The client's node has prepared all other parts, whose texts are empty (SERVE-5). */
   readonly isPrepared?: true
 }
 
@@ -55,13 +55,13 @@ interface Ahead {
 
 export type Request =
   | CommitRequest
-  /** From the client's node to the only queue of a commit. It needs the feature flag `warren_0.4.0`. */
+  /** From the client's node to the only queue of a commit. */
   | ({ readonly kind: 'acknowledge'; readonly indexes: readonly LogIndex[] } & Attempt)
   /** From the client's node to the coordinator: the outcome has arrived. */
   | ({ readonly kind: 'forget' } & Attempt)
   /** From the client's node to the commit queue. `done` means that all targets have the staged messages. */
   | ({ readonly kind: 'awaitRelease' } & Attempt)
-  /** EXPIRY-7. From an expiring queue to the commit queue. It needs the feature flag `warren_0.5.0`. */
+  /** EXPIRY-7. From an expiring queue to the commit queue. */
   | ({ readonly kind: 'stagedFor'; readonly target: QueueUid } & Attempt)
   /** From the coordinator to the other queues. With the coordinator's `epoch`, from the client's node (SERVE-5). */
   | ({ readonly kind: 'prepare'; readonly coordinator: QueueUid; readonly text: string } & Attempt & Ahead)
@@ -75,7 +75,7 @@ export interface Refused {
   readonly kind: 'refused'
   readonly uid: QueueUid
   readonly obstacle: Obstacle
-  /** More exact than the obstacle. A node of 0.6.1 neither sends nor reads it. */
+  /** More exact than the obstacle. */
   readonly cause?: Cause | undefined
 }
 
@@ -94,11 +94,11 @@ export const DONE: Answer = { kind: 'done' }
 export const UNSENT: Answer = { kind: 'unsent' }
 export const UNKNOWN: Answer = { kind: 'unknown' }
 export const DELETED: Answer = { kind: 'deleted' }
-/** The answer to `awaitRelease` while the release makes progress. For older versions it is `UNKNOWN`. */
+/** The answer to `awaitRelease` while the release makes progress. */
 export const ADVANCING = { kind: 'unknown', isAdvancing: true } as const
-/** The answer to `apply` of a queue that has applied or discarded its part earlier. For older versions it is `DONE`. */
+/** The answer to `apply` of a queue that has applied or discarded its part earlier. */
 export const ABSENT = { kind: 'done', isAbsent: true } as const
-/** The commit is decided, but a queue may have discarded its part. For older versions it is `UNKNOWN`. */
+/** The commit is decided, but a queue may have discarded its part. */
 export const INCOMPLETE = { kind: 'unknown', isIncomplete: true } as const
 
 /** Calls `done` once, unless the application stops first, and never during this call. */

@@ -380,17 +380,6 @@ test.each([
   expect(server.size).toBe(count)
 })
 
-test('an acknowledgement is stored at once, although a coordinator of 0.4.0 allows a delay', () => {
-  const { queue, answers, send } = serving()
-  send({ ...PREPARE, text: partText([], { acks: [5] }) })
-  queue.stored()
-  send({ ...APPLY, isDeferred: true })
-
-  queue.stored()
-
-  expect(answers).toEqual([DONE, DONE])
-})
-
 test.each([PREPARE, COMMIT])('a $kind that an earlier leadership has lost can be repeated', (request) => {
   const { queue, send } = serving()
   send(request)

@@ -18,7 +18,7 @@ import type { GroupReply, GroupRequest, QueueDirectory, Stream, StreamDone, Stre
 import type { CommitQueue, CommitService, StagedRange } from '@warren/broker/transactions'
 import type { MetadataAccess } from '@warren/cluster'
 import { assertNever, type Cause, type LogIndex, type QueueUid } from '@warren/kernel'
-import { COMMIT_QUEUE, hasCapability, type QueueRecord } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord } from '@warren/model'
 import { exactCause, type Obstacle } from './commit.ts'
 import { CommitCoordinator, type CoordinatorHost, REMEMBERED_TICKS } from './commit-coordinator.ts'
 import {
@@ -121,7 +121,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   askStaged({ uid: target, vhost }: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {
     const { current: metadata } = this.#dependencies.metadata
     const queue = metadata.queue(vhost, COMMIT_QUEUE)
-    if (queue === undefined || !hasCapability(metadata.featureFlags, 'expiresLosslessly')) return false
+    if (queue === undefined) return false
 
     this.ask(queue.uid, { kind: 'stagedFor', target, id: '', attempt: 0 }, (answer) =>
       done('staged' in answer ? answer.staged : undefined),

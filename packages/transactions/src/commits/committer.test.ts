@@ -1,4 +1,4 @@
-import { COMMIT_QUEUE, FEATURE_FLAG_NAMES } from '@warren/model'
+import { COMMIT_QUEUE } from '@warren/model'
 import type { LimitOwner, LimitTable } from '@warren/resources'
 import { GROUP_BYTES_MAX } from '@warren/storage'
 import { expect, test } from 'vitest'
@@ -201,20 +201,6 @@ test('a commit is rolled back if one of its streams has too few replicas in sync
   expect(node.published).toEqual([])
 })
 
-test.each([true, false])(
-  'without the feature flag, a commit succeeds when all messages are confirmed: %s',
-  (isSafe) => {
-    const { node, queue, outcomes, commit } = committing()
-    node.featureFlags.clear()
-    commit(commitOf([publishOf('a', [queue]), publishOf('b', [node.add(2, 'remote')])], { 1: [5] }))
-    node.published.shift()?.answer(isSafe)
-    expect(outcomes).toEqual([])
-    expect(queue.effects).toEqual(['10 a'])
-    node.confirm()
-    expect(outcomes).toEqual([isSafe ? COMMITTED : UNCONFIRMED])
-  },
-)
-
 test.each([
   [{}, true, 1],
   [{}, false, 0],
@@ -325,7 +311,6 @@ test.each([
   ['a rejection', true, () => commitOf([], {}, { removals: new Map([[2, { acks: [5], discards: [[6, '']] }]]) })],
 ])('acknowledgements of a remote queue with %s need two phases: %s (COMMIT-5)', (_, isTwoPhase, create) => {
   const { node, queue, commit } = committing()
-  for (const flag of FEATURE_FLAG_NAMES) node.featureFlags.add(flag)
   node.add(2, 'remote')
 
   commit(create(queue))
@@ -355,7 +340,6 @@ test('an empty map of consumer groups does not keep a commit from being one bloc
 
 test('a message with acknowledgements in a queue and a consumer group takes two phases (COMMIT-6)', () => {
   const { node, queue, commit, method } = committing()
-  for (const flag of FEATURE_FLAG_NAMES) node.featureFlags.add(flag)
   const groups = new Map([[node.add(2, 'stream').uid, []]])
 
   commit(commitOf([publishOf('m', [queue])], { 1: [5] }, { groups }))

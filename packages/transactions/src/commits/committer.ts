@@ -8,8 +8,7 @@
  * COMMIT-4 A commit that publishes fails if a message that it acknowledges is gone, or if it settles two deliveries of one
  * message. So the result of a redelivered message is published once, by one worker or by two.
  * COMMIT-5 One message for one queue, and the acknowledgements of one queue, are atomic by themselves. Any other commit is
- * a `TwoPhaseCommit`, within a `StagedCommit` if it is large or publishes to a stream. Until `atomic_commits` is enabled,
- * it is published like confirmed messages and settled afterwards, which is not atomic.
+ * a `TwoPhaseCommit`, within a `StagedCommit` if it is large or publishes to a stream.
  * COMMIT-6 A stream whose consumer groups settle messages is a part of the `TwoPhaseCommit`. It cannot store the decision
  * for other parts, so the vhost's commit queue does, unless the commit has a queue that outlives a crash.
  * COMMIT-7 One block and two phases each write all messages in one turn, so a commit with more messages is staged.
@@ -137,8 +136,8 @@ export class Committer {
       return
     }
 
-    const plan = planOf(this.#shapeOf(commit, targets, size), this.#dependencies.metadata.current.featureFlags)
-    const awaitsStreams = plan.kind !== 'singlePublish' && plan.kind !== 'notAtomic'
+    const plan = planOf(this.#shapeOf(commit, targets, size))
+    const awaitsStreams = plan.kind !== 'singlePublish'
     const unsafe = awaitsStreams ? this.#streamsOf(commit, targets).find((record) => isBelowMinimum(record)) : undefined
     if (unsafe === undefined) this.#carryOut(plan, commit, demands, size, done)
     else done(rolledBack(unsafe, 'unsafe'))
@@ -151,7 +150,6 @@ export class Committer {
         this.#commitInOneBlock(commit, demands, done)
         break
       case 'singlePublish':
-      case 'notAtomic':
         this.#commitByPublishing(commit, demands, done)
         break
       case 'acknowledgements': {

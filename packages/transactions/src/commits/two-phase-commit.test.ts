@@ -1,5 +1,4 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { messageOf } from '../../../broker/test-support/fake-nodes/test-message.ts'
 import { CommitNode, commitOf, partText, publishOf, refused, rolledBack } from '../../test-support/commit-node.ts'
@@ -202,9 +201,8 @@ test.each([
 })
 
 /** This node leads the sources 1 and 2, and another node the target 3. */
-function sentFromSources(flags = [WARREN_0_4.name]) {
+function sentFromSources() {
   const node = new CommitNode()
-  for (const flag of flags) node.featureFlags.add(flag)
   for (const uid of [1, 2]) node.add(uid, 'local', { leader: 'a' })
   const target = node.add(3, 'remote', { leader: 'b', epoch: 4 })
   const asked = () => node.asked.map(({ uid, request }) => `${request.kind} ${uid}`)
@@ -226,10 +224,6 @@ test("the client's node prepares the parts of its own queues before it sends the
   })
   node.answer(DONE)
   expect(outcomes).toEqual([COMMITTED])
-})
-
-test('without the feature flag, the coordinator prepares all parts', () => {
-  expect(sentFromSources([]).asked()).toEqual(['commit 3'])
 })
 
 test.each([
@@ -283,7 +277,6 @@ test.each([
 /** One message goes to a queue on each of these nodes. This node is `a`. */
 function sentToLeaders(...leaders: string[]) {
   const node = new CommitNode()
-  node.featureFlags.add(WARREN_0_4.name)
   const queues = leaders.map((leader, at) => node.add(at + 1, leader === 'a' ? 'local' : 'remote', { leader }))
   return send(node, commitOf([publishOf('m', queues)]))
 }

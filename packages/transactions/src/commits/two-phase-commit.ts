@@ -8,7 +8,7 @@
 
 import type { QueueDirectory } from '@warren/broker'
 import { isCause, MessageRef, NO_TTL, type QueueUid, type Timer } from '@warren/kernel'
-import { hasCapability, isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isDelayQueue, isExpiryLossless, isStream, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import type { Lease } from '@warren/resources'
 import { type MemoryRefusal, memoryRefusalText } from '@warren/resources'
 import { withBuffer } from '../transactional-exchange/with-buffer.ts'
@@ -162,8 +162,7 @@ export class TwoPhaseCommit {
     const { current: metadata } = this.#dependencies.metadata
     const isLedHere = (uid: QueueUid): boolean =>
       metadata.queueByUid(uid)?.leader === this.#dependencies.directory.nodeId
-    const savesRoundTrip = others.length > 0 && !isLedHere(coordinator) && others.every(([uid]) => isLedHere(uid))
-    return savesRoundTrip && hasCapability(metadata.featureFlags, 'shortensCommits')
+    return others.length > 0 && !isLedHere(coordinator) && others.every(([uid]) => isLedHere(uid))
   }
 
   #prepareAndSend(coordinator: QueueUid, request: CommitRequest): void {

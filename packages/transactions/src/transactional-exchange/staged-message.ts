@@ -31,8 +31,8 @@ type BufferSource = Parameters<typeof withBuffer>[0]
 const CONTINUATION = 'continued'
 
 /**
- * The targets are an array of names, whose last item is an array of this tag and the uids. Earlier versions read that
- * item as one more name, and the reserved prefix ensures that no queue has it.
+ * The targets are an array of names, whose last item is an array of this tag and the uids. The reserved prefix
+ * ensures that no queue has the tag as its name.
  */
 const UIDS_TAG = 'amq.uids'
 

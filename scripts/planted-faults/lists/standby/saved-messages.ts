@@ -83,7 +83,11 @@ export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
     'deleted-queue-returns': ['if (this.staysDeleted(tracked))', 'if (false)', 'DECISION-4'],
   }),
   ...faultsIn('kept', `${SALVAGE}/copies/copy-registry.ts`, `${SALVAGE}/kept-files.test.ts`, {
-    'mirror-overtakes-its-leader': ['isAutomatic && ofLeader === undefined', 'false', 'SALVAGE-3'],
+    'mirror-overtakes-its-leader': [
+      'await this.#copiesOfLeader(leader.id, local)',
+      '(await this.#copiesOfLeader(leader.id, local)) ?? []',
+      'SALVAGE-3',
+    ],
   }),
   ...faultsIn('kept', `${STREAMS}/salvage/file-plan.ts`, LIMITS_TEST, {
     'retention-removes-newer-messages': ["if (removed === 'newer') return NO_SPACE", '', 'NEWER-1'],

@@ -134,12 +134,6 @@ describe('the messages of an ended session (CLAIM-2)', () => {
     expect([requests.length, time.pendingTimers, log.lines]).toEqual([1, 0, []])
   })
 
-  test('are requeued if an older node answers with an error', () => {
-    const { events, requests } = ended()
-    requests[0]?.failed({ kind: 'notFound' })
-    expect(events).toEqual(['requeue 1,2', 'resume'])
-  })
-
   test.each([
     [{ kind: 'timeout' }, true],
     [{ kind: 'leaderDown' }, false],

@@ -18,7 +18,7 @@
  * CLAIM-7 The leader takes an answer in slices, while the later records of its lane wait. It asks its own holders in
  * slices too, each in one step.
  *
- * Claims live in memory only. An older node answers with an error, which counts as no claims.
+ * Claims live in memory only.
  */
 
 import type { MetadataAccess } from '@warren/cluster'
@@ -227,10 +227,8 @@ export class DeliveryClaims {
     }
     const request = new AnsweredRequest(
       (reader) => finish(readClaims(reader)),
-      ({ kind }) => {
-        // With the lane open, the error is the answer of an older node.
-        if (kind !== 'timeout' && openLane(node) !== undefined) finish([])
-        else if (state === 'asking') state = 'idle'
+      () => {
+        if (state === 'asking') state = 'idle'
       },
     )
     const poll = (): void => {

@@ -75,7 +75,7 @@ export interface LengthLimiter {
 export interface Demand {
   count: number
   bodyBytes: number
-  /** Counts against the limits of vhosts and users. Older versions omit it from a staged demand. */
+  /** Counts against the limits of vhosts and users. A staged demand that an earlier release has stored lacks it. */
   recordBytes?: number
   /** The queue's settings refuse one of the messages, even if the queue is empty. */
   hasRefused?: boolean

@@ -14,7 +14,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsEmptying, hasCapability, isExpiryLossless, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, isExpiryLossless, type QueueRecord } from '@warren/model'
 import type { Account, MemoryRefusal, StoredTotals } from '@warren/resources'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
@@ -364,10 +364,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       return
     }
     const { vhost, name, uid } = record
-    const isFenced = hasCapability(this.#options.metadata.current.featureFlags, 'fencesDeletions')
-    const conditions = isFenced ? conditionsOf(record, cause) : {}
     this.#options.metadata.propose(
-      { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditions },
+      { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditionsOf(record, cause) },
       (outcome) => {
         done(deletionResult(outcome, this.handle(uid) === undefined))
       },

@@ -1,7 +1,6 @@
 /** Dormant replicated queues on whole brokers in memory: failures between falling asleep and waking change nothing. */
 import { plainToTable } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
 import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
@@ -132,13 +131,6 @@ describe('falling asleep', () => {
     await cluster.pass(3 * IDLE_MS)
     expect(tracker.state).toBe('n')
     expect(cluster.node('a').directory.dormant.find(uid)).toBeDefined()
-  })
-
-  test('nothing sleeps before the feature flag is enabled', async () => {
-    const { cluster, states, rest } = await open()
-    for (const { metadata } of cluster.nodes) metadata.current.featureFlags.delete(WARREN_0_4.name)
-    await rest()
-    expect(states()).toEqual(['open leader', 'open replica', 'open replica'])
   })
 
   test('a mirror that has missed the announcement asks for a session, and then sleeps (SLEEP-3)', async () => {

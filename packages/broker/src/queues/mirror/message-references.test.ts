@@ -95,15 +95,6 @@ test('a very large message is sent with its content', async () => {
   expect(references.counts.resolved).toBe(0)
 })
 
-test('no reference is sent until the feature flag is enabled', async () => {
-  const { cluster, publish, records, references } = await open()
-  cluster.node('a').metadata.current.featureFlags.delete('warren_0.7.0')
-  await publish(['one'])
-
-  expect(references.counts.resolved).toBe(0)
-  expect(records('b')).toEqual(records('a'))
-})
-
 test('a reference that is lost with its lane is replaced by the content', async () => {
   const { cluster, publish, records, references, tracker, fromLeader } = await open()
   fromLeader.hold('b')

@@ -61,10 +61,8 @@ export interface MirrorLeaderHost {
   readonly isRunning: (node: NodeId) => boolean
   /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
-  /** The most requeue notes for one record. Infinite while a node may not know `KIND_MIRROR_REQUEUES`. */
+  /** The most requeue notes for one record. */
   requeueNotesMax(): number
-  /** Hot. False while a node may not know `MIRROR_REFERENCE`. */
-  sendsReferences(): boolean
   /** Schedules `MirrorLeader.flush` for the end of the turn. */
   scheduleFlush(): void
   /** A proposal that had to wait is dropped unless it `isWanted` by then (SYNCLIMIT-2). */

@@ -58,7 +58,6 @@ class Mirror {
   epoch = 2
   behindMs = 0
   leasedBytes = 0
-  hasFlag = true
   mirrored = vi.fn()
 
   constructor(changes = {}) {
@@ -70,7 +69,6 @@ class Mirror {
       appliedIndex: 10,
       queueByUid: () => this.queue,
       member: () => undefined,
-      featureFlags: { has: () => this.hasFlag },
     }
     this.registry = new MirrorRegistry({
       catchUp() {},
@@ -234,7 +232,6 @@ test.each([
 test.each([
   [A, {}, 1],
   [C, {}, 0],
-  [A, { hasFlag: false }, 0],
   [A, { queue: recordWith({ state: 'down' }, QUEUE) }, 0],
 ])(
   'a replica without a session asks a running leader that understands the request (SLEEP-3, case %#)',

@@ -662,24 +662,20 @@ describe('a commit that both this replica and the new leader have written', () =
 
 describe('a replica with messages beyond the range of their epoch', () => {
   const [VALID, REUSED] = [2 * 2 ** 32 - 1, 2 * 2 ** 32 + 1]
-  const OLD_LEADER = { epoch: 2, member: { featureFlags: [] } }
-  const NEW_LEADER = { epoch: 2, member: { featureFlags: ['warren_0.6.0'] } }
 
-  function returning(leader: { epoch: number }, extraRanges?: number) {
+  function returning(epoch: number, extraRanges?: number) {
     const opened = scripted()
-    const { epoch } = leader
     opened.replica.recover({ ...opened.recovered([VALID, REUSED]), bodies: Int32Array.of(1, 1), lastEpoch: 1 })
-    opened.replica.checkReuse({ epoch, epochs: [{ epoch, extraRanges }], extraRanges }, leader)
+    opened.replica.checkReuse({ epoch, epochs: [{ epoch, extraRanges }], extraRanges }, epoch)
     return { ...opened, reported: opened.open([VALID, REUSED], [], { epoch }) }
   }
 
   test.each([
-    ['an older version leads', OLD_LEADER, undefined, [VALID]],
-    ['an older version may have led meanwhile', { ...NEW_LEADER, epoch: 3 }, undefined, [VALID]],
-    ['the next leader has kept its distance', NEW_LEADER, undefined, [VALID, REUSED]],
-    ['the range was reserved', { ...NEW_LEADER, epoch: 3 }, 1, [VALID, REUSED]],
-  ])('reports only those that it can trust when %s (REUSE-1)', (_, leader, extraRanges, expected) => {
-    const { replica, reported } = returning(leader, extraRanges)
+    ['an older version may have led meanwhile', 3, undefined, [VALID]],
+    ['the next leader has kept its distance', 2, undefined, [VALID, REUSED]],
+    ['the range was reserved', 3, 1, [VALID, REUSED]],
+  ])('reports only those that it can trust when %s (REUSE-1)', (_, epoch, extraRanges, expected) => {
+    const { replica, reported } = returning(epoch, extraRanges)
 
     expect(reported).toEqual(expected)
     expect(replica.size, 'it keeps both').toBe(2)
@@ -689,7 +685,7 @@ describe('a replica with messages beyond the range of their epoch', () => {
     [true, [`message ${REUSED}`]],
     [false, [`settle ${REUSED}`]],
   ])("takes the leader's copy (persistent: %s), also in its log (REUSE-1)", (isPersistent, entries) => {
-    const { replica, log, receive, logged } = returning(OLD_LEADER)
+    const { replica, log, receive, logged } = returning(3)
     logged()
 
     const record = receive(REUSED, { isFill: true, isPersistent })
@@ -699,14 +695,14 @@ describe('a replica with messages beyond the range of their epoch', () => {
   })
 
   test('logs the earlier epoch until all are replaced (REUSE-2)', () => {
-    const { replica, log, receive } = returning(OLD_LEADER)
+    const { replica, log, receive } = returning(3)
     const setTarget = vi.spyOn(log, 'setTarget')
 
     receive(REUSED, { isFill: true })
     replica.sliceEnded(true)
     receive(REUSED + 1)
 
-    expect(setTarget.mock.calls.map(([, , epoch]) => epoch)).toEqual([1, 2])
+    expect(setTarget.mock.calls.map(([, , epoch]) => epoch)).toEqual([1, 3])
   })
 })
 

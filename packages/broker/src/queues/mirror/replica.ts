@@ -50,7 +50,7 @@ import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
 import { ReplicaMessages } from './replica-parts/replica-messages.ts'
 import { ReplicaProducers } from './replica-parts/replica-producers.ts'
-import { ReusedIndexes, type SessionLeader } from './replica-parts/reused-indexes.ts'
+import { ReusedIndexes } from './replica-parts/reused-indexes.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId
@@ -173,8 +173,8 @@ export class Replica implements TurnMember {
   }
 
   /** REUSE-1. Call before `open`. */
-  checkReuse(record: QueueRecord, leader: SessionLeader): void {
-    this.#reused = ReusedIndexes.of(record, this.#sourceEpoch, this.#lastIndex, leader)
+  checkReuse(record: QueueRecord, leaderEpoch: number): void {
+    this.#reused = ReusedIndexes.of(record, this.#sourceEpoch, this.#lastIndex, leaderEpoch)
   }
 
   /** Hot. REUSE-2 */

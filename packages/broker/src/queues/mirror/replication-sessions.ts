@@ -169,7 +169,7 @@ export class ReplicationSessions {
       }
 
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
-      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && this.#host.sendsReferences())
+      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX)
         writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.scheduleFlush()

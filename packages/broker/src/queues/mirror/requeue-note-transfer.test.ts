@@ -1,5 +1,4 @@
 import { type NodeId, present } from '@warren/kernel'
-import { WARREN_0_4 } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 import { returnsNote } from '../records/notes/return-notes.ts'
@@ -94,15 +93,6 @@ test('a transfer whose lane breaks starts again, and the mirror can then lead wi
   await cluster.pass(2_000)
   const { returns } = present(cluster.node('b').directory.localQueue(uid)).machine
   expect(indexes.map((index) => returns.of(index))).toEqual(indexes.map(() => 1))
-})
-
-test('without the feature flag, the record that opens the session has all notes', async () => {
-  const { cluster, replica, reconnect, stepUntil } = await missedRequeues()
-  const { featureFlags } = cluster.node('a').metadata.current
-  vi.spyOn(featureFlags, 'has').mockImplementation((name) => name !== WARREN_0_4.name)
-  reconnect()
-  await stepUntil(() => replica.notes.returnsCount > 1)
-  expect(replica.notes.returnsCount).toBe(COUNT)
 })
 
 test.each([1, 6, 12])('a failover after %i slices to a waking replica loses no count or flag', async (slices) => {

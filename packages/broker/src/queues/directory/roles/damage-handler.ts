@@ -15,7 +15,6 @@
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { DamagedMessage, DamageOccasion, MessageLog } from '@warren/storage'
 import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
@@ -155,8 +154,7 @@ export class DamageHandler {
       queue: name,
       to,
     })
-    const rescue = hasCapability(metadata.current.featureFlags, 'rescuesMessages') ? { isRescue: true as const } : {}
-    metadata.propose({ kind: 'transferLeader', uid, to, ...rescue }, (outcome) => {
+    metadata.propose({ kind: 'transferLeader', uid, to, isRescue: true }, (outcome) => {
       if (!outcome.ok) this.#asked.delete(uid) // The next report of the damage retries.
     })
   }

@@ -34,7 +34,7 @@ function open({ holders = [] as string[], state = 'ready' } = {}) {
     messageLog: { damage },
     log,
     metadata: {
-      current: { member: () => undefined, queueByUid: localQueue, featureFlags: new Set() },
+      current: { member: () => undefined, queueByUid: localQueue },
       propose: (command: unknown, done: (outcome: unknown) => void) => proposals.push({ command, done }),
     },
     clock: new ManualTime(),
@@ -85,7 +85,6 @@ test.each([
   report([damaged(1), damaged(2)], 'wanted')
   proposals[0]?.done(outcome)
   report([damaged(1)], 'still')
-  // Without the feature flag, the command has no field that an older node would misread.
-  const transfer = { kind: 'transferLeader', uid: UID, to: B }
+  const transfer = { kind: 'transferLeader', uid: UID, to: B, isRescue: true }
   expect([lost, proposals.map(({ command }) => command)]).toEqual([[], Array(count).fill(transfer)])
 })

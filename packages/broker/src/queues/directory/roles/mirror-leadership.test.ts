@@ -11,7 +11,7 @@ import * as wire from '../../records/wire/mirror-codec.ts'
 import { MirrorRegistry } from './mirror-registry.ts'
 
 /** The nodes `A`, `B` and `C` are in their second incarnation. */
-function lead(changes = {}, { isDraining = false, hasFlag = true, returnsCount = 0 } = {}) {
+function lead(changes = {}, { isDraining = false, returnsCount = 0 } = {}) {
   const time = new ManualTime()
   const lane = new RecordedLane()
   const [propose, resume] = [vi.fn(), vi.fn()]
@@ -43,7 +43,7 @@ function lead(changes = {}, { isDraining = false, hasFlag = true, returnsCount =
   const member = (node) => (node === 'removed' ? undefined : { running: true, incarnation: 2, isDraining })
   const registry = new MirrorRegistry({
     nodeId: A,
-    metadata: { current: { member, featureFlags: { has: () => hasFlag } }, propose },
+    metadata: { current: { member }, propose },
     messageLog: {},
     turn: new Turn(time),
     clock: time,
@@ -148,12 +148,9 @@ test("a node's restart ends only its own earlier producers", () => {
   ])
 })
 
-test.each([
-  [true, wire.KIND_MIRROR_REQUEUES],
-  [false, wire.KIND_MIRROR_OPEN],
-])('requeue notes precede a session only with the feature flag: %s', (hasFlag, kind) => {
-  const { leader, lane } = lead({}, { hasFlag, returnsCount: 1_000_000 })
+test('many requeue notes precede a session', () => {
+  const { leader, lane } = lead({}, { returnsCount: 1_000_000 })
   leader.flush()
 
-  expect(lane.sent()[0].kind).toBe(kind)
+  expect(lane.sent()[0].kind).toBe(wire.KIND_MIRROR_REQUEUES)
 })

@@ -53,7 +53,6 @@ function open(changes: RecordChanges = {}) {
     appliedIndex: APPLIED_INDEX,
     queueByUid: () => state.record,
     member: () => undefined,
-    featureFlags: new Set(),
   }
   const turn = new Turn(time)
   const registry = new MirrorRegistry({

@@ -17,7 +17,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsRelease, hasAppliedMirrors, hasCapability, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { awaitsRelease, hasAppliedMirrors, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
@@ -144,11 +144,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      requeueNotesMax: () =>
-        hasCapability(options.metadata.current.featureFlags, 'slicesRequeueNotes')
-          ? requeueNotesPerSlice(options.turn)
-          : Number.POSITIVE_INFINITY,
-      sendsReferences: () => hasCapability(options.metadata.current.featureFlags, 'sendsMessageReferences'),
+      requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
     this.partedReplicas = new PartedReplicas({
@@ -339,7 +335,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const { current: metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
     const isMirror = record?.state === 'running' && record.mirrors.includes(this.nodeId)
-    if (!isMirror || !hasCapability(metadata.featureFlags, 'hasDormantReplicas')) return
+    if (!isMirror) return
 
     const lane = this.#lane(record.leader)
     if (lane === undefined) return
@@ -476,7 +472,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     assert(lane !== undefined, 'no session starts without a lane for its answers')
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
-    replica.checkReuse(record, { epoch, member: metadata.member(from) })
+    replica.checkReuse(record, epoch)
     const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)

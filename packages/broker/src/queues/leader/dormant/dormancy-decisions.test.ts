@@ -1,4 +1,4 @@
-import { COMMIT_QUEUE, WARREN_0_4 } from '@warren/model'
+import { COMMIT_QUEUE } from '@warren/model'
 import { MESSAGE_LOGGED, messageMeta } from '@warren/queue'
 import { NodeMemory } from '@warren/resources'
 import { ManualTime } from '@warren/testkit/fakes'
@@ -13,7 +13,7 @@ const MIRRORED = { mirrors: [B], syncSet: [A, B], epoch: 3, epochs: [2, 3].map((
 const ID_TEXT = '1 - a'
 const NO_LATE_PEERS = { isLate: () => false, excludes: () => false }
 
-function open({ flags = [WARREN_0_4.name], dormantAfterMs = 1_000, isClaimed = false } = {}) {
+function open({ dormantAfterMs = 1_000, isClaimed = false } = {}) {
   const services = dormantServices()
   const clock = new ManualTime()
   const woken = []
@@ -29,7 +29,7 @@ function open({ flags = [WARREN_0_4.name], dormantAfterMs = 1_000, isClaimed = f
     times: { ...services.times, forget: (uid) => services.deadlines.delete(uid) },
     wake: ({ uid }) => woken.push(uid),
   }
-  const metadata = { current: { featureFlags: new Set(flags), member: (node) => members.get(node) } }
+  const metadata = { current: { member: (node) => members.get(node) } }
   const queues = new DormantQueues(
     local,
     { metadata, dormantAfterMs, canReach: () => true, lateness: () => NO_LATE_PEERS, mayBeClaimed: () => isClaimed },
@@ -60,9 +60,6 @@ describe('a new leader', () => {
     ['opens a queue whose messages may be claimed', { isClaimed: true }, {}, false],
     ['opens a queue above its length limit', {}, { settings: { messagesMax: 0 } }, false],
     ['opens a mirrored queue with a rate limit', {}, { ...MIRRORED, settings: { deliveryRate: {} } }, false],
-    ['opens a mirrored queue without the feature flag', { flags: [] }, MIRRORED, false],
-    ['opens a queue with a former mirror without the feature flag', { flags: [] }, { parted: [B] }, false],
-    ['needs no feature flag for a queue without mirrors', { flags: [] }, {}, true],
     ['leaves a plain mirrored queue dormant', {}, MIRRORED, true],
   ])('%s', (_, options, changes, isDormant) => {
     const record = recordWith(changes)
@@ -119,9 +116,8 @@ test.each([
   ['stays dormant with messages', recoveredWith(), {}, false, true],
   ['wakes to apply new settings', recoveredWith(), { settings: { messagesMax: 1 } }, false, false],
   ['wakes to pass its messages to a backup', recoveredWith(), {}, true, false],
-  ['wakes to become a mirror without the feature flag', undefined, { mirrors: [A] }, false, false],
 ])('VISIT-6: a former leader %s', (_, recovered, changes, hasBackup, isDormant) => {
-  const { queues, departureListeners } = open({ flags: [] })
+  const { queues, departureListeners } = open()
   const handle = queues.begin(recordWith(), recovered)
   if (hasBackup) departureListeners.push(() => {})
 

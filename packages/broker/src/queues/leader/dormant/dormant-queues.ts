@@ -18,7 +18,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import { assert, type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
-import { hasCapability, isLeaderAlone, type QueueRecord, roleOf } from '@warren/model'
+import { type QueueRecord, roleOf } from '@warren/model'
 import type { MemoryRefusal } from '@warren/resources'
 import type { RecoveredQueue } from '@warren/storage'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
@@ -322,13 +322,9 @@ export class DormantQueues {
     turn.eachInSlices([...this.#local.uids()], SWEEP_COST, (uid) => times.setIdleCheck(uid, 0))
   }
 
-  /** Other components keep the few internal queues open. A mirror of an older version cannot ask for a session. */
+  /** Other components keep the few internal queues open. */
   #applies(record: QueueRecord): boolean {
-    const isAlone = isLeaderAlone(record)
-    const mayEndSessions = isAlone || hasCapability(this.#options.metadata.current.featureFlags, 'hasDormantReplicas')
-    return (
-      mayEndSessions && !roleOf(record.name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
-    )
+    return !roleOf(record.name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
   }
 
   #sleep(queue: LocalQueue): void {

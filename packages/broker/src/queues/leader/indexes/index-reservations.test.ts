@@ -110,26 +110,12 @@ test('a queue that is several ranges ahead reserves them all, and refuses nothin
   expect(lastRangeOf(record())).toBe(5)
 })
 
-function reviewed(featureFlags: string[], isListed: boolean) {
+test('a queue that is not in the metadata needs no reservation (RESERVE-6)', () => {
   const record = recordWith({})
-  const metadata = { featureFlags: new Set(featureFlags), queueByUid: () => (isListed ? record : undefined) }
-  const [propose, warn] = [vi.fn(), vi.fn()]
-  const reservations = new IndexReservations({ current: metadata, propose }, { ...SILENT_LOG, warn })
+  const propose = vi.fn()
+  const reservations = new IndexReservations({ current: { queueByUid: () => undefined }, propose }, SILENT_LOG)
   const queue = { record, lastIndex: 0, admission: { isOutOfIndexes: false }, pins: 0 }
   for (const ranges of [1.5, 3, 4]) reservations.review(Object.assign(queue, { lastIndex: ranges * RANGE }))
-  return { queue, propose, warn }
-}
-
-test('without the feature flag a leader only warns (RESERVE-4)', () => {
-  const { queue, propose, warn } = reviewed([], true)
-
-  expect(propose).not.toHaveBeenCalled()
-  expect(queue.admission.isOutOfIndexes).toBe(false)
-  expect(warn).toHaveBeenCalledOnce()
-})
-
-test('a queue that is not in the metadata needs no reservation (RESERVE-6)', () => {
-  const { queue, propose } = reviewed(['warren_0.6.0'], false)
 
   expect(propose).not.toHaveBeenCalled()
   expect(queue.admission.isOutOfIndexes).toBe(false)

@@ -7,26 +7,15 @@
  * until the record has it. The queue stays open meanwhile.
  * RESERVE-2 A queue whose reservation is not committed in time refuses publishes before its last range ends. It still
  * delivers, and accepts publishes again when the record has the reservation.
- * RESERVE-3 A queue can be near or beyond the end of its ranges when it opens, or when the feature flag is enabled. It
+ * RESERVE-3 A queue can be near or beyond the end of its ranges when it opens. It
  * reserves every range up to its last index, and refuses no publish for a limited number of indexes.
- * RESERVE-4 Until the feature flag is enabled, a leader proposes nothing and refuses nothing. RESERVE-5 and REUSE-1
- * protect such a queue.
  * RESERVE-5 A new leader starts far above the last index that it knows, even beyond its own range. Its predecessor may
  * have assigned later indexes to messages that are still in another node's log.
  * RESERVE-6 A queue that is not in the metadata never has another leader or a log, so all safe integers are its indexes.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { EPOCH_INDEXES, type Log, type LogIndex, type QueueUid } from '@warren/kernel'
-import {
-  baseIndexOf,
-  flagFor,
-  hasCapability,
-  hasUsedAllRanges,
-  lastRangeOf,
-  type QueueRecord,
-  RANGES_USABLE,
-  rangeOf,
-} from '@warren/model'
+import { baseIndexOf, hasUsedAllRanges, lastRangeOf, type QueueRecord, RANGES_USABLE, rangeOf } from '@warren/model'
 
 /** RESERVE-1. At 347,000 messages per second, this outlasts 90 minutes without a metadata quorum. */
 const HEADROOM = EPOCH_INDEXES / 2
@@ -43,7 +32,6 @@ const OUT_OF_INDEXES_TEXT =
   'queue cannot reserve message indexes: publishes are rejected until the metadata quorum is restored'
 const LAST_RANGE_TEXT =
   'queue has used all its message indexes: publishes are rejected; consume its messages, then delete and declare it again'
-const NEEDS_FLAG_TEXT = `queue needs more message indexes: upgrade all nodes and enable the feature flag ${flagFor('reservesIndexes')}`
 
 /**
  * RESERVE-5. The index above which a new leader assigns its own. The gap grows with the epoch, because two successive
@@ -74,8 +62,6 @@ export class IndexReservations {
   readonly #metadata: Pick<MetadataAccess, 'current' | 'propose'>
   readonly #log: Log
   readonly #shortages = new WeakMap<ReservingQueue, Shortage>()
-  /** RESERVE-4. The queues that the log has named. */
-  readonly #reported = new Set<QueueUid>()
 
   constructor(metadata: Pick<MetadataAccess, 'current' | 'propose'>, log: Log) {
     this.#metadata = metadata
@@ -98,10 +84,6 @@ export class IndexReservations {
     }
     const { current: metadata } = this.#metadata
     if (metadata.queueByUid(record.uid) === undefined) return // RESERVE-6
-    if (!hasCapability(metadata.featureFlags, 'reservesIndexes')) {
-      this.#reportMissingFlag(record) // RESERVE-4
-      return
-    }
 
     const shortage = this.#shortages.get(queue) ?? this.#beginShortage(queue)
     const refusedFrom = Math.max(end - INDEX_MARGIN, shortage.sinceIndex + GRACE) // RESERVE-2, RESERVE-3
@@ -135,10 +117,5 @@ export class IndexReservations {
   #refuse({ admission, record }: ReservingQueue, text: string): void {
     if (!admission.isOutOfIndexes) this.#log.error(text, { vhost: record.vhost, queue: record.name })
     admission.isOutOfIndexes = true
-  }
-
-  #reportMissingFlag({ uid, vhost, name }: QueueRecord): void {
-    if (!this.#reported.has(uid)) this.#log.warn(NEEDS_FLAG_TEXT, { vhost, queue: name })
-    this.#reported.add(uid)
   }
 }

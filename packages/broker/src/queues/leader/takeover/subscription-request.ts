@@ -6,7 +6,6 @@ import type { ConsumerIdentity } from '../../../queue-operations.ts'
 /** Just after a stall, the control lane to the node may still be connecting. */
 const RETRY_MS = 100
 
-/** A node before 0.6.0 refuses the request. */
 export const SUBSCRIPTION_REQUEST: RequestType<ConsumerIdentity, boolean> = {
   name: 'consumers.subscribed',
   question: jsonObject(({ connectionId, channelName, consumerTag }) =>

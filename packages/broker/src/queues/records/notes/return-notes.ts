@@ -11,7 +11,7 @@ export function returnsNote(index: LogIndex): string {
 
 /**
  * The note's text: the count; during a retry delay, its end (ms since 1970) and the message's group (0 for none); and
- * the releases, the `Outcomes` and 1 for a failing message (RETURNS-3), which older versions ignore. Trailing fields are
+ * the releases, the `Outcomes` and 1 for a failing message (RETURNS-3). Trailing fields are
  * omitted if they have their defaults.
  */
 export function returnsText(

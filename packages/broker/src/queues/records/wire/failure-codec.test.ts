@@ -4,12 +4,7 @@ import { decodeFailure, encodeFailure } from './failure-codec.ts'
 const FAILURE = { cause: 'storageLimit', limit: 'vhost "ü" is full', queue: { vhost: '\0', name: '","' } }
 
 test('a failure reads as it was written', () => {
-  expect(decodeFailure(encodeFailure(FAILURE, () => true))).toEqual(FAILURE)
-})
-
-test('an older node is sent only the text of the limit', () => {
-  expect(encodeFailure(FAILURE, (capability) => capability === 'namesExceededLimits')).toBe(FAILURE.limit)
-  expect(encodeFailure(FAILURE, () => false)).toBe('')
+  expect(decodeFailure(encodeFailure(FAILURE))).toEqual(FAILURE)
 })
 
 test.each(['', '\0', '\0{}', '\0[', '\0["ofALaterVersion"]', '\0["constructor",1,2,3]'])(

@@ -8,18 +8,18 @@
  *   note      note, new or changed | u64 index to acknowledge as if it were a message, or 0
  *   message   u64 index | u8 flags (bit 1 sent to synchronise, bit 2 numbered by its producer, bit 3 a reference)
  *             | with bit 2: u32 producer number, u64 sequence | the record as it is in the leader's log
- *             A reference is numbered, and has u32 content bytes and the head instead of the record. Needs `WARREN_0_7`.
+ *             A reference is numbered, and has u32 content bytes and the head instead of the record.
  *   settle    runs of messages that have left the queue
  *   filled    u8 1 after the last missing message, 0 after a slice
- *   sleep     The queue is dormant, and the replication session ends. Needs `WARREN_0_4`.
+ *   sleep     The queue is dormant, and the replication session ends.
  *   requeues  u64 metadata index of the last mirror change | u64 session | u64 leader's clock | u32 count | count x note.
- *             A slice of the requeue notes, ahead of an `open` that omits them. Needs `WARREN_0_4`.
+ *             A slice of the requeue notes, ahead of an `open` that omits them.
  * To the leader:
  *   have      u64 session | runs of the leader's messages that the mirror has
  *   ack       u64 session | u64 index up to which the new messages are stored
  *   fillAck   u64 session. The missing messages up to the last `filled` are stored.
- *   wake      The mirror has no replication session and is not dormant. Needs `WARREN_0_4`.
- *   restart   u64 session, which the mirror has ended because it could not resolve a reference. Needs `WARREN_0_7`.
+ *   wake      The mirror has no replication session and is not dormant.
+ *   restart   u64 session, which the mirror has ended because it could not resolve a reference.
  * Between the leader and a former mirror (parted-replicas.ts):
  *   leave     The former mirror asks whether it may drop its replica.
  *   mayLeave  The leader agrees.

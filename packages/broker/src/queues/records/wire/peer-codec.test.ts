@@ -142,14 +142,3 @@ test('records of any size come out of their batches as they went in', () => {
     { numRuns: 30 },
   )
 })
-
-test.each([
-  ['open queues (100 bytes) is used up', { use: 'queue' }],
-  ["open replicas (100 bytes) is used up for vhost 'anna's'", { use: 'replica', vhost: "anna's" }],
-])('a memory refusal of version 0.4.0 is recognised by its text: %s', (part, fields) => {
-  const text = `the node's memory for ${part}; raise vm_memory_high_watermark or retry later`
-
-  const error = readStatus(written((writer) => writeStatus({ kind: 'unavailable', text }, writer)))
-
-  expect(error).toEqual({ kind: 'unavailable', text, memory: { kind: 'memoryLimit', max: 100, ...fields } })
-})

@@ -7,41 +7,41 @@
  * To the leader of a queue, where request = u32 id | u64 uid:
  *   publish     u64 sequence, 0 for no answer | u16 count | count x u64 uid | head and content (message-head.ts)
  *   numbering   u32 sender's incarnation | u32 receiver's incarnation | u64 number of the next numberedPublish
- *               | u64 first number that no earlier session has carried (publish-replay.ts). Needs `warren_0.5.0`.
+ *               | u64 first number that no earlier session has carried (publish-replay.ts).
  *   numberedPublish   as publish
  *   settle      u64 uid | u8 outcome | u32 count | count x (u64 first, u32 length) | after a requeue, optionally
- *               u8 1 for a release, 2 for an unprocessed message, 3 to 5 for the three explicit requeues. Older nodes
- *               read a value that they do not know as a release.
+ *               u8 1 for a release, 2 for an unprocessed message, 3 to 5 for the three explicit requeues.
+ *               An unknown value is read as a release.
  *   credit      u32 consumer | u32 messages | u32 bytes that the sink has taken | optional u32 new size of the byte
- *               window. Older nodes ignore it, and bit 5 of consume, and keep the full window.
+ *               window.
  *   consume     request | u32 consumer | u8 flags (bit 0 no_ack, bit 1 exclusive, bit 2 reads TTLs, bit 3 link credit,
  *               bit 4 reads failures, bit 5 starts with a small window) | i32 priority | u32 prefetch | names | arguments
  *   withdraw    request | u32 consumer | u32 message credit to take back | u8 1: reply after the possible deliveries
  *   (after a withdrawal of 0xffffffff, the consumer's redelivered messages are sent with their content)
- *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel. Older nodes ignore it.
+ *   cancel      request | u32 consumer | optional u8 1: its successor waits for a second cancel.
  *   annotate    request | u64 index | u32 bytes | an AMQP 1.0 map. It precedes the message's settlement.
  *   browse      request | u64 first index | u32 count. The reply has u64 next index | u8 1 for the last page | u32 count
  *               | count x (u8 redelivered | u32 bytes | content).
- *   commit      request | u32 bytes | JSON, and likewise its reply (commits/commit-protocol.ts). Needs `atomic_commits`.
+ *   commit      request | u32 bytes | JSON, and likewise its reply (commits/commit-protocol.ts).
  *   delete      request | u8 flags (bit 0 if-unused, bit 1 if-empty)
  *   get, purge, statistics, consumers, declared   request
  * From the leader:
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences | after a failure,
- *               optionally the text of the limit that caused it, in UTF-8. The text needs `warren_0.4.0`.
+ *               its text in UTF-8 (failure-codec.ts)
  *   received    u64 number of the last numberedPublish
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL,
  *               bit 3 failures) | with bit 2 u64 remaining TTL | with bit 3 u32 failed attempts | content, or
  *               with bit 1 its u32 length
- *   claims      request | u32 epoch. Older nodes reply that the leader is down. The reply has u32 count
+ *   claims      request | u32 epoch. The reply has u32 count
  *               | count x (connection | channel | consumer tag | u32 n | n x u64 index).
  *   cancelled   u32 consumer | u8 1 if the queue has a new leader, 0 if it was deleted
  *   reply       u32 id | u8 status | result, depending on the request
  *   gotReply    u32 id | u64 uid | u8 status | u8 flags (bit 0 message, bit 1 redelivered) | u64 index
  *               | u32 remaining | content
  * In both directions:
- *   history     u64 lineage of the sender's metadata. It is the only record of a greeting. Older nodes omit it.
- *   clock       f64 wall time | f64 monotonic time of the sender (lane-clock.ts). Older nodes ignore it.
+ *   history     u64 lineage of the sender's metadata. It is the only record of a greeting.
+ *   clock       f64 wall time | f64 monotonic time of the sender (lane-clock.ts).
  *   fragment    u32 total bytes | u32 offset | part of a record (kind and body) that is too large for one batch.
  *               No other record comes between the fragments of one record.
  */
@@ -127,7 +127,7 @@ export function isForLeader(kind: number): boolean {
 /** Indexed by outcome code. A variant of a requeue is sent as a requeue with a trailing byte. */
 const OUTCOMES: readonly MachineOutcome[] = ['ack', 'discard', 'requeue', 'return']
 
-/** Indexed by that byte, which is omitted if it is 0. The explicit variants require `marksExplicitRequeues`. */
+/** Indexed by that byte, which is omitted if it is 0. */
 export const REQUEUE_VARIANTS: readonly MachineOutcome[] = [
   'requeue',
   'release',
@@ -160,7 +160,6 @@ export function writeStatus(error: QueueError | undefined, writer: ByteWriter): 
   if (error !== undefined && 'text' in error) writer.longstr(error.text)
   if (error?.kind !== 'unavailable' || error.memory === undefined) return
 
-  // An older node reads only the text.
   writer.shortstr(error.memory.use)
   writer.double(error.memory.max)
   writer.longstr(error.memory.vhost ?? '')
@@ -189,20 +188,8 @@ export function readStatus(reader: ByteReader): QueueError | undefined {
     case 9:
       return readMemoryRefusal(reader)
     default:
-      return unavailable(reader.longstr())
+      return { kind: 'unavailable', text: reader.longstr() }
   }
-}
-
-/** Version 0.4.0 sends a memory refusal only as this text. */
-const OLD_MEMORY_REFUSAL =
-  /^the node's memory for open (queue|replica)s \((\d+) bytes\) is used up(?: for vhost '(.*)')?;/s
-
-function unavailable(text: string): QueueError {
-  const [, useName, max, vhost] = OLD_MEMORY_REFUSAL.exec(text) ?? []
-  const use = MEMORY_USE_NAMES.find((name) => name === useName)
-  if (use === undefined) return { kind: 'unavailable', text }
-  const memory = { kind: 'memoryLimit', use, max: Number(max), ...(vhost === undefined ? {} : { vhost }) } as const
-  return { kind: 'unavailable', text, memory }
 }
 
 function readMemoryRefusal(reader: ByteReader): QueueError {
@@ -243,10 +230,6 @@ export interface ConsumeRecord {
   readonly priority: number
   readonly prefetch: number
   readonly usesCredit?: boolean
-  /** Older nodes cannot read a deliver record with a TTL. */
-  readonly readsTtl?: boolean
-  /** The consumer's node reads `DELIVER_HAS_FAILURES`. */
-  readonly readsFailures?: boolean
   /** The byte window starts small, and the consumer's node sets its size. */
   readonly setsWindow?: boolean
   readonly consumerTag: string
@@ -258,10 +241,11 @@ export interface ConsumeRecord {
 
 const CONSUME_NO_ACK = 1
 const CONSUME_EXCLUSIVE = 2
-const CONSUME_READS_TTL = 4
 const CONSUME_USES_CREDIT = 8
-const CONSUME_READS_FAILURES = 16
 const CONSUME_SETS_WINDOW = 32
+/** A leader of 0.7.0 sends the remaining TTL and the failed attempts of a delivery only if these bits ask for them. */
+const CONSUME_READS_TTL = 4
+const CONSUME_READS_FAILURES = 16
 
 export function writeConsume(record: ConsumeRecord, writer: ByteWriter): void {
   writer.u32(record.consumerId)
@@ -277,9 +261,8 @@ type ConsumerFields = Omit<ConsumeRecord, 'consumerId'>
 
 function writeConsumerFields(record: ConsumerFields, writer: ByteWriter): void {
   const added =
-    (record.readsTtl ? CONSUME_READS_TTL : 0) |
-    (record.usesCredit ? CONSUME_USES_CREDIT : 0) |
-    (record.readsFailures ? CONSUME_READS_FAILURES : 0) |
+    CONSUME_READS_TTL |
+    (record.usesCredit ? CONSUME_USES_CREDIT | CONSUME_READS_FAILURES : 0) |
     (record.setsWindow ? CONSUME_SETS_WINDOW : 0)
   writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0) | added)
   writer.u32(record.priority >>> 0)
@@ -296,9 +279,7 @@ function readConsumerFields(reader: ByteReader): ConsumerFields {
   return {
     noAck: (flags & CONSUME_NO_ACK) !== 0,
     exclusive: (flags & CONSUME_EXCLUSIVE) !== 0,
-    ...((flags & CONSUME_READS_TTL) !== 0 && { readsTtl: true }),
     ...((flags & CONSUME_USES_CREDIT) !== 0 && { usesCredit: true }),
-    ...((flags & CONSUME_READS_FAILURES) !== 0 && { readsFailures: true }),
     ...((flags & CONSUME_SETS_WINDOW) !== 0 && { setsWindow: true }),
     priority: reader.i32(),
     prefetch: reader.u32(),

@@ -178,8 +178,8 @@ describe('sessions', () => {
 
   test.each([
     ['another lineage', [record(KIND_HISTORY, u64(6))], false],
-    ['no lineage, from an older version', [], true],
-    ['a record of another kind', [text('12345678')], true],
+    ['no record', [], false],
+    ['a record of another kind', [text('12345678')], false],
   ])('a greeting with %s decides whether the session opens (PEERLANE-5)', (_, records, isOpen) => {
     const { lane, receive } = scripted()
     receive(...records)

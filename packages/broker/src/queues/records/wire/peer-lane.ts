@@ -292,8 +292,8 @@ export class PeerLane {
   /** PEERLANE-5. The first batch of a session is always a greeting. */
   #isOfOurHistory(greeting: Buffer): boolean {
     const body = BATCH_HEADER_BYTES + RECORD_HEADER_BYTES
-    const isTold = greeting.length >= body + HISTORY_BYTES && greeting[BATCH_HEADER_BYTES] === KIND_HISTORY
-    return !isTold || readU64(greeting, body) === this.#lineage()
+    const hasLineage = greeting.length >= body + HISTORY_BYTES && greeting[BATCH_HEADER_BYTES] === KIND_HISTORY
+    return hasLineage && readU64(greeting, body) === this.#lineage()
   }
 
   #renew(): void {

@@ -175,12 +175,10 @@ describe.each([
 })
 
 test.each([
-  ['noAck', 1],
-  ['exclusive', 2],
-  ['readsTtl', 4],
-  ['usesCredit', 8],
-  ['readsFailures', 16],
-])('a consumer with %s has the flag %i', (name, flags) => {
+  ['noAck', 4 + 1],
+  ['exclusive', 4 + 2],
+  ['usesCredit', 4 + 8 + 16],
+])('a consumer with %s has the flags %i', (name, flags) => {
   const names = { consumerTag: 'tag', connectionId: 'connection', channelName: 'channel', user: 'user' }
   const consumer = {
     consumerId: 1,

@@ -10,7 +10,7 @@
  * From the leader:
  *   produced   u64 uid | u32 epoch | u8 failed | u32 count | count x (u64 first, u32 length) of sequences
  *              | optional: the UTF-8 text of the failure (failure-codec.ts)
- *              A count of 0 reports that the queue has fallen asleep, which needs `warren_0.4.0`.
+ *              A count of 0 reports that the queue has fallen asleep.
  */
 
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
@@ -30,7 +30,7 @@ export const PRODUCE_CONFIRMED = 2
 export const PRODUCE_HAD = 4
 export const PRODUCE_REDELIVERED = 8
 export const PRODUCE_LATE = 16
-/** EXPIRY-3. The publish fails if the queue was deleted, even before the leader's restart. Older nodes ignore this. */
+/** EXPIRY-3. The publish fails if the queue was deleted, even before the leader's restart. */
 export const PRODUCE_NEEDS_QUEUE = 32
 export const PRODUCE_ORIGIN_BYTES = 8
 const PRODUCED_HEADER_BYTES = 13

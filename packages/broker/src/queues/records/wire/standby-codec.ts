@@ -1,13 +1,13 @@
 /**
  * The records between a primary node and a standby member that concern no single queue (decision 0069). The others are
- * those of mirror-codec.ts. Only a cluster with `WARREN_0_4` has standby members.
+ * those of mirror-codec.ts.
  *
  *   mark    u64 id | u64 round | u64 released round | u64 sender's metadata index | u64 sender's clock | u8 may release.
  *           Round 0 belongs to no round: it only asks for an answer, which paces the missing messages.
  *   marked  u64 id | u32 number of queues that lack something | u8 1 if the standby member accepts messages.
  *           Everything before that mark is on disk.
  *
- * A leader fetches from a standby replica with two more records, which need `WARREN_0_5`. Both start with the header of
+ * A leader fetches from a standby replica with two more records. Both start with the header of
  * mirror-codec.ts, whose `message` and `requeues` records carry the messages and the notes in between.
  *
  *   fetch    u64 sender's metadata index | runs of the wanted messages. Without runs, it asks for a list and the notes.

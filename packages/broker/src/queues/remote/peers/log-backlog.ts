@@ -4,8 +4,6 @@
  * LOGBACKLOG-1 A node reports to its peers that its log has too many unsynced bytes, and when it has caught up. Meanwhile
  * they treat its mirrors like those behind a congested lane. All other traffic continues.
  */
-import type { MetadataAccess } from '@warren/cluster'
-import { hasCapability } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
 import { KIND_LOG_BACKLOG } from '../../records/wire/peer-codec.ts'
@@ -14,7 +12,6 @@ import { KIND_LOG_BACKLOG } from '../../records/wire/peer-codec.ts'
 const LIMIT_FACTOR = 1.5
 
 export interface LogBacklogOptions {
-  readonly metadata: Pick<MetadataAccess, 'current'>
   readonly messageLog: Pick<MessageLog, 'unsyncedBytes'>
   readonly unsyncedBytesMax: number
 }
@@ -30,9 +27,8 @@ export class LogBacklog {
 
   /** A batch has arrived on the open lane. */
   received(lane: MirrorLane): void {
-    const { messageLog, unsyncedBytesMax, metadata } = this.#options
+    const { messageLog, unsyncedBytesMax } = this.#options
     if (messageLog.unsyncedBytes <= LIMIT_FACTOR * unsyncedBytesMax || this.#reported.has(lane)) return
-    if (!hasCapability(metadata.current.featureFlags, 'reportsLogBacklog')) return
     this.#reported.add(lane)
     report(lane, true)
   }

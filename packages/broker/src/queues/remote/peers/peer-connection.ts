@@ -3,12 +3,10 @@
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
-import { type Capability, hasCapability } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { BatchWriter } from '../../records/wire/batch-writer.ts'
-import type { FailureFormat } from '../../records/wire/failure-codec.ts'
 import { isMirrorKind } from '../../records/wire/mirror-codec.ts'
 import {
   isForLeader,
@@ -134,8 +132,6 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       timers,
       log,
       replicas: options.mirrors,
-      canRewind: () => hasCapability(options.metadata.current.featureFlags, 'rewindsConsumers'),
-      marksExplicitRequeues: () => this.#has('marksExplicitRequeues'),
       isPeerStalled: () => options.metadata.isStalled(peer),
       afterPublishes,
       scheduleFlush: this.#scheduleFlush,
@@ -166,13 +162,11 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
 
   opened(): void {
     const { served, publisher, changed, log, refusals } = this.#options
-    const failureFormat: FailureFormat = (capability) => this.#has(capability)
     this.#server = new PeerServer({
       lane: this.lane,
       served,
       publisher,
       scheduleFlush: this.#scheduleFlush,
-      failureFormat,
       refusals,
     })
     this.#produced = new ProducedQueues({
@@ -180,7 +174,6 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       served,
       publisher,
       scheduleFlush: this.#scheduleFlush,
-      failureFormat,
     })
     log.info('peer session for queues opened', { peer: this.lane.peer })
     this.#replaySender.opened()
@@ -258,7 +251,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   queueFellAsleep(uid: QueueUid): void {
-    if (this.#has('hasDormantReplicas')) this.#produced?.queueFellAsleep(uid)
+    this.#produced?.queueFellAsleep(uid)
     this.queueClosed(uid)
   }
 
@@ -282,10 +275,6 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#server?.flush()
     this.#produced?.flush()
     this.lane.flush()
-  }
-
-  #has(capability: Capability): boolean {
-    return hasCapability(this.#options.metadata.current.featureFlags, capability)
   }
 
   #logBacklogReported(hasBacklog: boolean): void {

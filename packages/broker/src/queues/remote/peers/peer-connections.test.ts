@@ -46,11 +46,11 @@ function connected() {
         () => events.push(`${name} ${event}`),
       ]),
     )
-  const state = { lineage: 5, hasFlag: true }
+  const state = { lineage: 5 }
   const options = {
     lanes: { isUp: (peer) => peer === B, send: (_, batch) => records.push(...recordsOf(batch)) > 0 },
     buffers: new BufferPool(),
-    metadata: { current: { featureFlags: { has: () => state.hasFlag } }, isStalled: () => false },
+    metadata: { current: {}, isStalled: () => false },
     lineage: () => state.lineage,
     served: { queueForPeer() {}, epochState: () => 'deleted', isSealed: () => false },
     publisher: { peerTargets: new AdmittedTargets(), forget() {}, publishTo: () => ({ count: 0 }) },
@@ -125,12 +125,9 @@ test('the answer to a resent publish reaches the resend buffers', () => {
   expect(take()).toContain('resend produced')
 })
 
-test.each([
-  [true, '\0["storageLimit","limit",null,null]'],
-  [false, ''],
-])('a nack names its cause and limit only with the feature flag: %s', (hasFlag, text) => {
-  const { served, state, receive, sent } = connected()
-  state.hasFlag = hasFlag
+test('a nack names its cause and limit', () => {
+  const text = '\0["storageLimit","limit",null,null]'
+  const { served, receive, sent } = connected()
   served.localHandle = () => ({
     admitTo: (targets) => targets.addRefusal({ cause: 'storageLimit', limit: 'limit' }),
   })
@@ -139,13 +136,13 @@ test.each([
   expect(sent()).toEqual([record(KIND_SETTLED, u8(1), ranges([1, 1]), Buffer.from(text))])
 })
 
-test.each(['limit', undefined])("the publisher gets the limit of an older node's nack: %s", (limit) => {
+test('the publisher gets the cause and the limit of a nack', () => {
   const { links, receive } = connected()
   const partFailed = vi.fn()
   links.get(B).client.publish(messageOf(), { partFailed }, 9)
-  receive(record(KIND_SETTLED, u8(1), ranges([1, 1]), Buffer.from(limit ?? '')))
+  receive(record(KIND_SETTLED, u8(1), ranges([1, 1]), Buffer.from('\0["storageLimit","limit"]')))
 
-  expect(partFailed).toHaveBeenCalledWith(9, { cause: 'unreported', limit })
+  expect(partFailed).toHaveBeenCalledWith(9, { cause: 'storageLimit', limit: 'limit' })
 })
 
 test.each([
@@ -207,18 +204,14 @@ function producing() {
   return node
 }
 
-test.each([
-  [true, [record(KIND_PRODUCED, u64(7), u32(2), u8(0), ranges())]],
-  [false, []],
-])('dormancy is reported once, and only with the feature flag: %s (WINDOW-4)', (hasFlag, expected) => {
-  const { links, publisher, state, sent } = producing()
-  state.hasFlag = hasFlag
+test('dormancy is reported once (WINDOW-4)', () => {
+  const { links, publisher, sent } = producing()
   publisher.report()
   sent()
   links.queueFellAsleep(7)
   links.queueFellAsleep(7)
 
-  expect(sent()).toEqual(expected)
+  expect(sent()).toEqual([record(KIND_PRODUCED, u64(7), u32(2), u8(0), ranges())])
 })
 
 test('a resent publish is not answered once its queue has closed', () => {

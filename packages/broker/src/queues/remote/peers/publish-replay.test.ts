@@ -1,5 +1,4 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test } from 'vitest'
 import { DeferredParts } from '../../../confirm-parts.ts'
 import { ReplaySender } from './publish-replay.ts'
@@ -17,7 +16,7 @@ function behindUnansweredPublish() {
     give: () => slabs.count--,
   }
   const writer = { buffer, offset: 0, begin: () => {}, end: () => {}, endWithMessage: () => {} }
-  const metadata = { current: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => undefined } }
+  const metadata = { current: { member: () => undefined } }
   const sender = new ReplaySender({ lane: { writer }, metadata, incarnation: 1, track: () => 1 }, slabs, { nowMs: 0 })
   const message = new MessageRef()
   message.begin(Buffer.alloc(MIB), 0, MIB, true, MIB, 0, NO_TTL)
@@ -61,7 +60,7 @@ test.each([
       give() {},
     }
     const writer = { buffer, offset: 0, begin() {}, end() {}, endWithMessage() {} }
-    const metadata = { current: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => undefined } }
+    const metadata = { current: { member: () => undefined } }
     const causes = []
     const refusals = { record: ({ cause }) => causes.push(cause) }
     const sender = new ReplaySender({ lane: { writer, isOpen: true }, metadata, refusals }, slabs, { nowMs: 0 })

@@ -1,7 +1,7 @@
 /**
  * Carries the publishes without confirms between this node and one peer across a broken lane. A lane breaks only
  * seconds after a node has stalled, and loses what was sent meanwhile. So the sender keeps a copy of each such publish
- * until the receiver reports it, and sends the remaining copies again in the next session. It needs `warren_0.5.0`.
+ * until the receiver reports it, and sends the remaining copies again in the next session.
  *
  * Flow, in each session: numbering -> numberedPublish* -> received*.
  *
@@ -16,7 +16,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { type Cause, type MessageRef, type NodeId, NumberRing, type QueueUid, type Refusals } from '@warren/kernel'
-import { hasCapability, mayMemberReturn } from '@warren/model'
+import { mayMemberReturn } from '@warren/model'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
 import {
@@ -89,11 +89,6 @@ export class ReplaySender implements ConfirmParts {
     this.#copies = new UnconfirmedPublishes(slabs)
   }
 
-  /** Hot. */
-  get isEnabled(): boolean {
-    return this.#isNumbering || hasCapability(this.#options.metadata.current.featureFlags, 'replaysPublishes')
-  }
-
   /** Hot. As `writePublish`. The session must be open. */
   publish(
     targets: readonly QueueUid[],
@@ -103,8 +98,7 @@ export class ReplaySender implements ConfirmParts {
     seqNo: number,
   ): void {
     const { lane, metadata, track } = this.#options
-    const isDeferrable =
-      tracker?.deferred !== undefined && hasCapability(metadata.current.featureFlags, 'confirmsReplays')
+    const isDeferrable = tracker?.deferred !== undefined
     let sequence = 0
     if (isDeferrable)
       sequence = track(this, this.#copies.next) // REPLAY-4

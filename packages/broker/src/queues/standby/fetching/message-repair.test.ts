@@ -1,4 +1,4 @@
-import { flagFor } from '@warren/model'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { MessageRepair } from './message-repair.ts'
 
@@ -19,7 +19,7 @@ test('REPAIR-7: a repair names only the queues that still hold the message at it
   const messageLog = { repair: vi.fn(), damage: { has: () => true, wakeReaders: resolve } }
   const repairs = new MessageRepair({
     metadata: {
-      current: { featureFlags: new Set([flagFor('restoresFromStandby')]), member: () => ({ isStandby: true }) },
+      current: { featureFlags: new Set(FEATURE_FLAG_NAMES), member: () => ({ isStandby: true }) },
     },
     messageLog,
     turn: { logDirty() {} },

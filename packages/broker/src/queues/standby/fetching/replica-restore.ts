@@ -9,7 +9,7 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
-import { baseIndexOf, hasCapability, partedSourcesOf, type QueueRecord } from '@warren/model'
+import { baseIndexOf, partedSourcesOf, type QueueRecord } from '@warren/model'
 import { IndexRuns, readProducerNote } from '@warren/queue'
 import { provesSettlements } from '@warren/recovery'
 import type { MessageLog } from '@warren/storage'
@@ -85,9 +85,8 @@ export class ReplicaRestore {
     await this.#sync()
   }
 
-  /** RESORT-13. Older versions do not note their holes. */
+  /** The messages that no parted replica proves to be settled (RESORT-13). */
   #unsettled(runs: IndexRuns, listed: readonly ListedCopy[]): IndexRuns {
-    if (!hasCapability(this.#dependencies.metadata.current.featureFlags, 'comparesLogs')) return runs
     return listed
       .filter((copy) => this.#isParted(copy) && copy.index > 0 && isWholeLog(new Map(copy.notes)))
       .filter(({ source }) => provesSettlements(this.#record, source))

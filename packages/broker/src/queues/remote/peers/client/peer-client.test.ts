@@ -44,7 +44,6 @@ function open() {
   /** While `actions` is set, the resend buffer has unsent publishes, and collects the actions that wait for them. */
   const resend = { actions: undefined as (() => void)[] | undefined }
   const client = new PeerClient({
-    marksExplicitRequeues: () => true,
     lane,
     clock: time,
     timers: time,
@@ -267,7 +266,7 @@ describe('a consume request', () => {
   test.each([false, true])('asks for TTLs, and with link credit (%s) for failure counts', (usesCredit) => {
     const { consume, sent } = open()
     const fields = new ByteWriter()
-    wire.writeConsume({ ...OPTIONS, consumerId: 1, usesCredit, readsTtl: true, readsFailures: usesCredit }, fields)
+    wire.writeConsume({ ...OPTIONS, consumerId: 1, usesCredit }, fields)
     consume({ usesCredit })
     expect(sent()).toEqual([record(wire.KIND_CONSUME, u32(1), u64(Q), fields.toBuffer())])
   })

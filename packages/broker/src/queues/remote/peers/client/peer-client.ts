@@ -41,7 +41,7 @@ import {
   type Refusals,
   type Timers,
 } from '@warren/kernel'
-import { isRequeue, type MachineOutcome, requeueKindOf } from '@warren/queue'
+import type { MachineOutcome } from '@warren/queue'
 import { BodyCopies, FlowGate } from '@warren/resources'
 import { type ConfirmParts, failPart } from '../../../../confirm-parts.ts'
 import type { ConsumeOptions, QueueError } from '../../../../queue-operations.ts'
@@ -92,7 +92,6 @@ interface PeerClientOptions {
   readonly lane: PeerLane
   /** The peer's `ReplaySender`. */
   readonly replay: {
-    readonly isEnabled: boolean
     publish(
       targets: readonly QueueUid[],
       count: number,
@@ -106,8 +105,6 @@ interface PeerClientOptions {
   readonly log: Log
   readonly refusals: Refusals
   readonly replicas: LocatesReplicated
-  readonly canRewind: () => boolean
-  readonly marksExplicitRequeues: () => boolean
   readonly isPeerStalled?: () => boolean
   /** Runs `action` once this node's earlier publishes to the queue have been sent (`ResendBuffer`). */
   readonly afterPublishes: (uid: QueueUid, action: () => void) => void
@@ -128,8 +125,6 @@ export class PeerClient implements ConsumerPeer {
   readonly #scheduleFlush: () => void
   readonly replicas: LocatesReplicated
   readonly clock: Clock
-  readonly canRewind: () => boolean
-  readonly #marksExplicitRequeues: () => boolean
   readonly #afterPublishes: PeerClientOptions['afterPublishes']
   readonly #timers: Timers
   readonly #requests: QueueRequests
@@ -155,8 +150,6 @@ export class PeerClient implements ConsumerPeer {
     this.#scheduleFlush = options.scheduleFlush
     this.replicas = options.replicas
     this.clock = options.clock
-    this.canRewind = options.canRewind
-    this.#marksExplicitRequeues = options.marksExplicitRequeues
     this.#afterPublishes = options.afterPublishes
     this.#timers = options.timers
     this.#requests = new QueueRequests(options.clock, options.timers, options.lastId, options.isPeerStalled)
@@ -213,7 +206,7 @@ export class PeerClient implements ConsumerPeer {
       failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' })
       return
     }
-    if (message.mayWait && this.#replay.isEnabled) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
+    if (message.mayWait) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
     else {
       const sequence = tracker === undefined ? 0 : this.#publishes.add(tracker, seqNo)
       writePublish(this.#lane.writer, KIND_PUBLISH, sequence, this.#targets, count, message)
@@ -262,8 +255,7 @@ export class PeerClient implements ConsumerPeer {
   /** Hot. */
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
     if (!this.#lane.isOpen) return // PEERCLIENT-3
-    const sent = isRequeue(outcome) && !this.#marksExplicitRequeues() ? requeueKindOf(outcome) : outcome
-    if (this.#settles.add(settles, index, sent)) this.#scheduleFlush()
+    if (this.#settles.add(settles, index, outcome)) this.#scheduleFlush()
   }
 
   consume(uid: QueueUid, options: ConsumeOptions, done: ConsumeDone): void {
@@ -288,8 +280,6 @@ export class PeerClient implements ConsumerPeer {
       {
         ...options,
         consumerId: consumer.id,
-        readsTtl: true,
-        readsFailures: options.usesCredit === true,
         setsWindow: options.sink.windowBytes !== undefined,
       },
       body,
@@ -397,7 +387,7 @@ export class PeerClient implements ConsumerPeer {
 
   /**
    * Calls `done` when the peer has handled all earlier records, or when the request has failed. It is the cancel of an
-   * unknown consumer, which every version answers at once.
+   * unknown consumer, which the leader answers at once.
    */
   barrier(done: () => void): void {
     if (!this.#lane.isOpen) {

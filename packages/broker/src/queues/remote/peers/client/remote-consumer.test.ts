@@ -27,7 +27,7 @@ interface Delivery {
 function open(
   credit: number,
   options: Partial<ConsumeOptions> = {},
-  { isAnswered = true, copies = new BodyCopies(), uid = 1, canRewind = true } = {},
+  { isAnswered = true, copies = new BodyCopies(), uid = 1 } = {},
 ) {
   const events: string[] = []
   const time = new ManualTime()
@@ -79,7 +79,6 @@ function open(
     settle: (_settles, index, outcome) => events.push(`${outcome} ${index}`),
     wakeLater: vi.fn(),
     sendCredit: (_id, messages, bytes) => events.push(`credit ${messages} ${bytes}`),
-    canRewind: () => canRewind,
     withdrawCredit: (_consumer, messages, done) => ask(`withdraw ${messages}`, done),
     drain: (_consumer, done) => ask('drain', done),
     writeSettles: () => events.push('write settlements'),
@@ -325,13 +324,6 @@ describe('a message that the replica lacks', () => {
     consumer.cancel(() => {})
     answer()
     expect(take()).toEqual(['return 1', 'cancel'])
-  })
-
-  test('is returned alone if the leader may be of an older version', () => {
-    const { receive, take } = open(5, {}, { canRewind: false })
-    receive(1, { isInReplica: true })
-    receive(2)
-    expect(take()).toEqual(['return 1', 'write settlements', 'credit 1 2', 'm2'])
   })
 })
 

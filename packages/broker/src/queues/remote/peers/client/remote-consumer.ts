@@ -76,8 +76,6 @@ export interface ConsumerPeer {
   /** Schedules `takeStash` for the end of the turn. */
   wakeLater(consumer: RemoteConsumer): void
   sendCredit(consumerId: number, messages: number, bytes: number, windowBytes?: number): void
-  /** False while the leader can be older than 0.4.0. It could refer to the missing message again after each rewind. */
-  readonly canRewind: () => boolean
   /** `done` follows the deliveries that the leader sent before. */
   withdrawCredit(consumer: RemoteConsumer, messages: number, done: () => void): void
   /** `done` follows the deliveries that the leader can make with the consumer's credit. */
@@ -376,10 +374,6 @@ export class RemoteConsumer implements ConsumerHandle {
     const located = this.#client.replicas.locate(this.settles.uid, index)
     if (located !== undefined) {
       this.#hand(index, redelivered, located.buffer, located.contentStart, located.contentEnd, ttlLeftMs, failures)
-      return
-    }
-    if (!this.#client.canRewind()) {
-      this.#giveBack([stashed])
       return
     }
 

@@ -15,7 +15,7 @@ import { PeerConsumer } from './peer-consumer.ts'
 import { UnackedMessages } from './unacked-messages.ts'
 
 const CONTENT = contentOf()
-const READS_ALL = { readsTtl: true, readsFailures: true }
+const READS_ALL = { usesCredit: true }
 const delivery = (flags, ...fields) => record(KIND_DELIVER, u32(1), u64(5), u8(flags), ...fields)
 
 /** The consumer's node has a replica of the queue. */
@@ -53,7 +53,7 @@ describe('a delivery', () => {
       delivery(DELIVER_HAS_TTL | DELIVER_HAS_FAILURES, u64(900), u32(3), CONTENT),
     ],
     ['omits the fields that its message lacks', READS_ALL, NO_TTL, undefined, delivery(0, CONTENT)],
-    ['omits the fields that an older node cannot read', {}, 900, 3, delivery(0, CONTENT)],
+    ['omits the failures without link credit', {}, 900, 3, delivery(DELIVER_HAS_TTL, u64(900), CONTENT)],
   ])('%s', (_, fields, ttlMs, failures, expected) => {
     const { consumer, lane } = subscribe(fields)
     consumer.deliver(5, false, CONTENT, 0, CONTENT.length, false, ttlMs, undefined, failures)

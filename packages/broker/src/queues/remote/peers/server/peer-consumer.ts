@@ -63,7 +63,7 @@ export class PeerConsumer implements ConsumerSink {
   readonly #excess: WindowExcess
   readonly #scheduleFlush: () => void
   readonly #onCancelled: (consumer: PeerConsumer, reason: CancelReason) => void
-  readonly #readsTtl: boolean
+  /** Only the protocols with link credit report the failed attempts of a delivery. */
   readonly #readsFailures: boolean
   /** Negative if the peer has withdrawn more credit than was left. */
   #messages: number
@@ -87,8 +87,7 @@ export class PeerConsumer implements ConsumerSink {
     this.#messages = record.usesCredit ? 0 : record.prefetch || WINDOW_MESSAGES
     this.#windowBytes = record.setsWindow === true ? FIRST_WINDOW_BYTES : WINDOW_BYTES
     this.#bytes = this.#windowBytes
-    this.#readsTtl = record.readsTtl === true
-    this.#readsFailures = record.readsFailures === true
+    this.#readsFailures = record.usesCredit === true
     this.#lane = options.lane
     this.#excess = options.excess
     this.#scheduleFlush = options.scheduleFlush
@@ -136,7 +135,7 @@ export class PeerConsumer implements ConsumerSink {
     const isThere = isAsStored && !mayBeMissing && this.unacked.queue.mirrors?.isAt(this.#lane.peer, index) === true
     this.#isFromReplica = isThere && bytes >= LARGE_BYTES_MIN
     const writer = this.#lane.writer
-    const hasTtl = ttlLeftMs !== NO_TTL && this.#readsTtl
+    const hasTtl = ttlLeftMs !== NO_TTL
     const hasFailures = failures !== undefined && this.#readsFailures
     const flags =
       (redelivered ? DELIVER_REDELIVERED : 0) |

@@ -52,7 +52,9 @@ const reply = (status = wire.STATUS_OK, ...fields: Buffer[]) => record(wire.KIND
 const noMessage = (uid: number, status: number) => record(wire.KIND_GOT_REPLY, u32(33), u64(uid), u8(status), u8(0))
 const publish = (sequence: number, ...uids: number[]) =>
   record(wire.KIND_PUBLISH, u64(sequence), u16(uids.length), ...uids.map(u64), headAndContent(messageOf('m')))
-const settled = (isFailed: boolean) => record(wire.KIND_SETTLED, u8(isFailed ? 1 : 0), ranges([1, 1]))
+const LEADER_CHANGED = '\0["leaderChanged","",null,null]'
+const settled = (isFailed: boolean) =>
+  record(wire.KIND_SETTLED, u8(isFailed ? 1 : 0), ranges([1, 1]), Buffer.from(isFailed ? LEADER_CHANGED : ''))
 const ack = (index: number) => record(wire.KIND_SETTLE, u64(Q), u8(0), ranges([index, 1]))
 const cancel = (...fields: Buffer[]) => request(wire.KIND_CANCEL, Q, u32(1), ...fields)
 
@@ -107,7 +109,6 @@ function serve() {
     served,
     publisher,
     scheduleFlush: lane.scheduleFlush,
-    failureFormat: () => false,
   })
   const receive = (received: WireRecord) => server.record(received.kind, ...placed(received))
   const sent = () => lane.sent(() => server.flush())

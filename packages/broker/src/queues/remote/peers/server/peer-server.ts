@@ -40,7 +40,7 @@ import type { LocalHandle } from '../../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../../leader/local-queue.ts'
 import { addPeerConsumer } from '../../../leader/views/cluster-views.ts'
-import { encodeFailure, type FailureFormat } from '../../../records/wire/failure-codec.ts'
+import { encodeFailure } from '../../../records/wire/failure-codec.ts'
 import { writeCancelled, writeSettled } from '../../../records/wire/outgoing-settles.ts'
 import {
   CREDIT_RECORD_BYTES,
@@ -113,7 +113,6 @@ interface PeerServerOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly scheduleFlush: () => void
-  readonly failureFormat: FailureFormat
   readonly refusals: Refusals
 }
 
@@ -122,7 +121,6 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   readonly #served: ServedQueues
   readonly #publisher: LocalPublisher
   readonly #scheduleFlush: () => void
-  readonly #failureFormat: FailureFormat
   readonly #refusals: Refusals
   readonly #consumers = new Map<number, PeerConsumer>()
   /** The ids of the consumers that wait for SUSPENDED-4, and that the peer has not cancelled. */
@@ -145,7 +143,6 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#served = options.served
     this.#publisher = options.publisher
     this.#scheduleFlush = options.scheduleFlush
-    this.#failureFormat = options.failureFormat
     this.#refusals = options.refusals
     this.#answers = new PeerReplies(options.lane, options.scheduleFlush)
   }
@@ -184,7 +181,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
 
   partFailed(sequence: number, failure: PartFailure): void {
     if (this.#isClosed || !this.#parts.failed(sequence)) return
-    this.#refused.add(sequence, encodeFailure(failure, this.#failureFormat))
+    this.#refused.add(sequence, encodeFailure(failure))
     this.#scheduleFlush()
   }
 

@@ -11,14 +11,17 @@ import {
   u32,
   u64,
 } from '../../../../../test-support/wire-records.ts'
+import { encodeFailure } from '../../../records/wire/failure-codec.ts'
 import { KIND_PRODUCE, KIND_PRODUCED, PRODUCE_HAD } from '../../../records/wire/resend-codec.ts'
 import { ProducedQueues } from './produced-queues.ts'
 
-const answer = (isFailed: boolean, first: number, count = 1, epoch = 3) =>
-  record(KIND_PRODUCED, u64(7), u32(epoch), u8(isFailed ? 1 : 0), ranges([first, count]))
+const confirm = (first: number, count = 1, epoch = 3) =>
+  record(KIND_PRODUCED, u64(7), u32(epoch), u8(0), ranges([first, count]))
+const nack = (failure, first: number, count = 1) =>
+  record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([first, count]), Buffer.from(encodeFailure(failure)))
 
 /** This node leads the queue 7 in epoch 3. The peer's incarnations before 5 are over. */
-function open(epochState = 'over', namesLimits = true) {
+function open(epochState = 'over') {
   const enqueued: string[] = []
   const lane = new RecordedLane()
   const publisher = scriptedPublisher(enqueued)
@@ -34,7 +37,6 @@ function open(epochState = 'over', namesLimits = true) {
     served,
     publisher,
     scheduleFlush: lane.scheduleFlush,
-    failureFormat: (capability) => namesLimits && capability === 'namesExceededLimits',
   })
   /** With `origin`, the peer forwards a message that it had as the leader of epoch 2. */
   function receive(sequence: number, { epoch = 3, incarnation = 5, origin = 0 } = {}): boolean {
@@ -51,25 +53,22 @@ test('the answers of each turn are sent once, as ranges', () => {
   const { enqueued, publisher, served, receive, sent } = open()
   expect([receive(1), receive(2), sent()]).toEqual([true, true, []])
   publisher.report()
-  expect([enqueued, sent()]).toEqual([['m1', 'm2'], [answer(false, 1, 2)]])
+  expect([enqueued, sent()]).toEqual([['m1', 'm2'], [confirm(1, 2)]])
   served.queue.verdict = 'refused'
   receive(3)
-  expect(sent()).toEqual([answer(true, 3)])
+  expect(sent()).toEqual([nack({ cause: 'maxLength' }, 3)])
 })
 
-test.each([
-  ['names its limit with', true, 'vhost is full'],
-  ['has no text without', false, ''],
-])('a nack %s the feature flag, and the next nack has no text', (_, hasFlag, text) => {
-  const { served, receive, sent } = open('over', hasFlag)
+test('each nack names its own cause and limit', () => {
+  const { served, receive, sent } = open()
   served.queue.verdict = 'refused'
   served.queue.admission.failure = { cause: 'storageLimit', limit: 'vhost is full' }
   receive(1)
-  expect(sent()).toEqual([record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([1, 1]), Buffer.from(text))])
+  expect(sent()).toEqual([nack({ cause: 'storageLimit', limit: 'vhost is full' }, 1)])
 
   served.queue.admission.failure = { cause: 'maxLength' }
   receive(2)
-  expect(sent()).toEqual([answer(true, 2)])
+  expect(sent()).toEqual([nack({ cause: 'maxLength' }, 2)])
 })
 
 test('nacks for one limit share a record, which no other nack of the turn joins', () => {
@@ -79,8 +78,8 @@ test('nacks for one limit share a record, which no other nack of the turn joins'
   served.queue.admission.failure = { cause: 'storageLimit', limit: 'full' }
   receive(2)
   receive(3)
-  const named = record(KIND_PRODUCED, u64(7), u32(3), u8(1), ranges([2, 2]), Buffer.from('full'))
-  expect(sent()).toEqual([answer(true, 1), named])
+  const named = nack({ cause: 'storageLimit', limit: 'full' }, 2, 2)
+  expect(sent()).toEqual([nack({ cause: 'maxLength' }, 1), named])
 })
 
 test('a received batch is not retained', () => {
@@ -95,13 +94,13 @@ test('a forwarded message is enqueued only if the queue lacks its former index',
   receive(1, { origin: 50 })
   receive(2, { origin: 51 })
   publisher.report()
-  expect([enqueued, sent()]).toEqual([['m2'], [answer(false, 1, 2)]])
+  expect([enqueued, sent()]).toEqual([['m2'], [confirm(1, 2)]])
 })
 
 test.each([
   ['toCome', 'parked', false, []],
   ['over', 'dropped', true, []],
-  ['deleted', 'confirmed', true, [answer(false, 1, 1, 4)]],
+  ['deleted', 'confirmed', true, [confirm(1, 1, 4)]],
 ])('a publish for another epoch, whose state is %s, is %s', (state, _, isTaken, answers) => {
   const { enqueued, receive, sent } = open(state)
   expect([receive(1, { epoch: 4 }), enqueued, sent()]).toEqual([isTaken, [], answers])
@@ -113,7 +112,7 @@ test('each incarnation of the peer has its own sequences, and only the latest is
   receive(1, { incarnation: 6 })
   expect(receive(3, { incarnation: 4 })).toBe(true)
   publisher.report()
-  expect([enqueued, sent()]).toEqual([['m2', 'm1'], [answer(false, 1)]])
+  expect([enqueued, sent()]).toEqual([['m2', 'm1'], [confirm(1)]])
 })
 
 test.each([
@@ -126,7 +125,7 @@ test.each([
   change(opened)
   opened.receive(2, { epoch })
   opened.publisher.report()
-  expect(opened.sent()).toEqual([answer(false, 2, 1, epoch)])
+  expect(opened.sent()).toEqual([confirm(2, 1, epoch)])
 })
 
 test.each([true, false])('no answer follows the end of the session (the publish was safe before it: %s)', (isSafe) => {
@@ -144,7 +143,7 @@ test('dormancy is reported after the last answers (WINDOW-4)', () => {
   publisher.report()
   queues.queueFellAsleep(7)
 
-  expect(sent()).toEqual([answer(false, 1), record(KIND_PRODUCED, u64(7), u32(3), u8(0), ranges())])
+  expect(sent()).toEqual([confirm(1), record(KIND_PRODUCED, u64(7), u32(3), u8(0), ranges())])
 })
 
 test('dormancy is reported in a turn without answers too', () => {
@@ -158,8 +157,8 @@ test('dormancy is reported in a turn without answers too', () => {
 })
 
 test.each([
-  [true, [], [answer(false, 1, 2)]],
-  [false, [answer(false, 1, 2)], []],
+  [true, [], [confirm(1, 2)]],
+  [false, [confirm(1, 2)], []],
 ])('the answers wait for the end of a visit only if a mirror lags: %s (VISIT-7)', (hasLaggingMirror, during, after) => {
   const { publisher, served, receive, sent } = open()
   const visit = { woken: { gate: { isShut: true } } }

@@ -14,7 +14,7 @@ import { SettleRanges } from '@warren/queue'
 import type { LocalPublisher } from '../../../leader/local-publisher.ts'
 import type { LocalQueue, Visit } from '../../../leader/local-queue.ts'
 import { admitProducer } from '../../../leader/views/cluster-views.ts'
-import { encodeFailure, type FailureFormat } from '../../../records/wire/failure-codec.ts'
+import { encodeFailure } from '../../../records/wire/failure-codec.ts'
 import type { PeerLane } from '../../../records/wire/peer-lane.ts'
 import {
   PRODUCE_HAD,
@@ -44,7 +44,6 @@ interface ProducedQueuesOptions {
   readonly publisher: LocalPublisher
   /** Schedules `flush` for the end of the turn. */
   readonly scheduleFlush: () => void
-  readonly failureFormat: FailureFormat
 }
 
 interface ProducedQueue {
@@ -130,19 +129,19 @@ export class ProducedQueues {
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
     const isSealed = (flags & PRODUCE_NEEDS_QUEUE) !== 0 || this.#options.served.isSealed(uid) // EXPIRY-3
-    if (isSealed) gone.refused.add(sequence, encodeFailure({ cause: 'queueDeleted' }, this.#options.failureFormat))
+    if (isSealed) gone.refused.add(sequence, encodeFailure({ cause: 'queueDeleted' }))
     else gone.done.add(sequence)
     this.#list(gone)
     return true
   }
 
   #open(queue: LocalQueue, incarnation: number): ProducedQueue {
-    const { lane, publisher, failureFormat } = this.#options
+    const { lane, publisher } = this.#options
     this.queueClosed(queue.uid)
     const answers = new ProducedAnswers(queue.uid, queue.epoch)
     const answer: IntakeAnswer = (sequence, failure) => {
       if (failure === undefined) answers.done.add(sequence)
-      else answers.refused.add(sequence, encodeFailure(failure, failureFormat))
+      else answers.refused.add(sequence, encodeFailure(failure))
       if (queue.visit === undefined) this.#list(answers)
       else this.#listDuringVisit(answers, queue, queue.visit)
     }
