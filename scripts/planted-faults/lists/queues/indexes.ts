@@ -3,7 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
 const RANGES_TEST = 'packages/model/src/history/index-ranges.test.ts'
-const REUSE_TEST = `${QUEUES}/mirror/replica-parts/reused-indexes.test.ts`
+const REUSE_TEST = 'packages/broker/src/formats/reused-indexes.test.ts'
 const RESERVATIONS_TEST = `${QUEUES}/leader/indexes/index-reservations.test.ts`
 
 export const INDEX_FAULTS: readonly PlantedFault[] = [
@@ -43,7 +43,7 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
       'REUSE-2',
     ],
   }),
-  ...faultsIn('indexes', `${QUEUES}/mirror/replica-parts/reused-indexes.ts`, REUSE_TEST, {
+  ...faultsIn('indexes', 'packages/broker/src/formats/reused-indexes.ts', REUSE_TEST, {
     'returns-as-a-new-mirror': ['IndexRuns.of([0])', 'trusted', 'REUSE-3'],
   }),
   ...faultsIn('indexes', `${QUEUES}/directory/queue-parts.ts`, REUSE_TEST, {

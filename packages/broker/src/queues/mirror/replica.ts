@@ -34,6 +34,7 @@ import {
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MESSAGE_LOGGED, type MessageFeed, ProducerTable, SettleRanges } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
+import { ReusedIndexes } from '../../formats/reused-indexes.ts'
 import type { Turn, TurnMember } from '../../turn.ts'
 import { transientIdKeys } from '../deduplication/remembered-ids.ts'
 import { WithheldIds } from '../deduplication/withheld-ids.ts'
@@ -50,7 +51,6 @@ import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
 import { ReplicaMessages } from './replica-parts/replica-messages.ts'
 import { ReplicaProducers } from './replica-parts/replica-producers.ts'
-import { ReusedIndexes } from './replica-parts/reused-indexes.ts'
 
 export interface ReplicaHost {
   readonly nodeId: NodeId

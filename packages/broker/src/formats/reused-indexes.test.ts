@@ -2,7 +2,7 @@
 import { EPOCH_INDEXES as RANGE } from '@warren/kernel'
 import { QueueMachine } from '@warren/queue'
 import { expect, test, vi } from 'vitest'
-import { consume, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
+import { consume, QueueCluster, TestSink, VHOST } from '../../test-support/queue-cluster.ts'
 
 const OVERFLOWED = 4.25 * RANGE
 const SMALL_SEGMENTS = { segmentBytes: 8_192, pageBytes: 2_048, diskSlackBytes: 8_192 }
