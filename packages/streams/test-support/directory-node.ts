@@ -1,7 +1,7 @@
 /** The streams of node a, with real logs. The test plays the metadata and the other nodes. */
 import { Turn } from '@warren/broker'
 import { type NodeId, present, RefusalRecorder } from '@warren/kernel'
-import { type QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { fake, MemoryDisk } from '@warren/testkit/fakes'
 import { type Envelope, readEnvelope, writeEnvelope } from '../src/protocol/stream-messages.ts'
 import { StreamDirectory } from '../src/stream-directory.ts'

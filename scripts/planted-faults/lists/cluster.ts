@@ -216,8 +216,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/salvage-counts-on-a-deleted-replica',
     file: 'packages/salvage/src/history/lost-history.ts',
-    original: ' && hasLeftSyncSet(record, node)',
-    faulty: '',
+    original: '=== incarnation && hasLeftSyncSet(record, node)',
+    faulty: '=== incarnation',
     test: 'packages/salvage/src/history/lost-history.test.ts',
   },
   {
