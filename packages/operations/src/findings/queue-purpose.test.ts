@@ -1,7 +1,7 @@
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
-import { changeQueue } from '../queues/change-queue.ts'
+import { changeQueue } from '../topology/change-queue.ts'
 import { deadLetterTargets, isStorageQueue } from './queue-purpose.ts'
 
 test.each([

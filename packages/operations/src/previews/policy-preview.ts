@@ -17,12 +17,12 @@ import {
 import { z } from 'zod'
 import { keepingMeaning } from '../formats/translated-policy.ts'
 import type { Place } from '../node/node-control.ts'
-import { queueEffects, queueLosses } from '../queues/change-preview.ts'
 import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
 import { defineAction } from '../registry/action.ts'
 import { type CommandRows, parseLenientJson } from '../registry/entry-points.ts'
 import { POLICY, VHOST } from '../registry/fields.ts'
 import { membersOf } from '../registry/run-action.ts'
+import { queueEffects, queueLosses } from '../topology/change-preview.ts'
 
 type PolicyEffect = {
   readonly object: { readonly kind: 'queue' | 'exchange'; readonly vhost: string; readonly name: string }

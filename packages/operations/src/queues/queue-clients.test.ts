@@ -1,7 +1,7 @@
 import { ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { actingUser, namesOf, OperatorCluster, unwrap } from '../../test-support/operator-cluster.ts'
-import { changeQueue } from './change-queue.ts'
+import { changeQueue } from '../topology/change-queue.ts'
 import { listDeadLetterSources, listHolders, listPublishers } from './queue-clients.ts'
 
 function boundQueue() {

@@ -40,13 +40,13 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/auth/src/authorize.ts', HTTP, {
     'renames-without-all-permissions': ['[...onBothNames, ...toDeclare]', 'toDeclare'],
   }),
-  ...faultsIn('permissions/http', 'packages/operations/src/queues/change-queue.ts', ALL_ROUTES, {
+  ...faultsIn('permissions/http', 'packages/operations/src/topology/change-queue.ts', ALL_ROUTES, {
     'declares-any-queue-on-another-node': [
       'permissionsToDeclareQueue(name, table, metadata.queue(vhost, name) === undefined)',
       '[]',
     ],
   }),
-  ...faultsIn('permissions/http', 'packages/operations/src/queues/change-queue.ts', HTTP, {
+  ...faultsIn('permissions/http', 'packages/operations/src/topology/change-queue.ts', HTTP, {
     'changes-any-queue': [
       'permissionsToChangeQueue(queue, change.name ?? queue.name, plainToTable(change.arguments ?? {}))',
       '[]',

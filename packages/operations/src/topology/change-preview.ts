@@ -6,8 +6,8 @@ import type { ChangeQueue, Json, QueueRecord, QueueSettings } from '@warren/mode
 import { droppingExpiryMs } from '@warren/model'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
+import { queueNumbers } from '../queues/queue-view.ts'
 import type { Outcome } from '../registry/action.ts'
-import { queueNumbers } from './queue-view.ts'
 
 export type ChangePreview = { readonly before: Json; readonly after: Json; readonly effects: readonly string[] }
 
