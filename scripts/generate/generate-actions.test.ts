@@ -80,7 +80,7 @@ const ENDPOINTS = {
 /** The hand-written endpoints that do not take their permission from an action. */
 const OWN_PERMISSION = {
   "an AMQP method in a session of the caller, which checks it like any client's; ctl has no such command": `
-    PUT /exchanges/:vhost/:name, DELETE /exchanges/:vhost/:name, POST /bindings/:vhost/e/:source/:kind/:destination,
+    PUT /exchanges/:vhost/:name, POST /bindings/:vhost/e/:source/:kind/:destination,
     DELETE /bindings/:vhost/e/:source/:kind/:destination/:props, POST /exchanges/:vhost/:name/publish,
     POST /queues/:vhost/:name/get, GET /aliveness-test/:vhost, POST /exchanges/:vhost/:name/messages,
     POST /queues/:vhost/:name/messages/take`,
@@ -96,7 +96,7 @@ const OWN_PERMISSION = {
     GET /health/checks/reached-target-cluster-size`,
   'authentication itself': ENDPOINTS['authentication itself'],
 }
-const OWN_PERMISSION_MAX = 36
+const OWN_PERMISSION_MAX = 35
 
 const ONLY_PRINTING = 'declared by an action, except for a banner or a report that ctl prints'
 

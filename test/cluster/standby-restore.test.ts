@@ -39,7 +39,7 @@ test('the queues of a node that is reset wait for the standby node, whose copy n
   const [lost, survivor, standby] = await twoSites()
   const dryRun = await survivor.ctl('forget_cluster_node', lost.name, '--dry-run')
   expect(dryRun).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('nothing was changed') })
-  expect(dryRun.stderr).toMatch(new RegExp(`${RESTORED}.*confirmed before`, 's'))
+  expect(dryRun.stdout).toMatch(new RegExp(`${RESTORED}.*confirmed before`, 'is'))
 
   for (const node of [standby, lost]) await node.mustCtl('stop_app')
   expect((await lost.ctl('reset')).stderr).toContain(RESTORED)

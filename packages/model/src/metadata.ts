@@ -18,18 +18,17 @@ import {
   type NodeId,
   ok,
   type PolicyName,
-  present,
   type QueueName,
   type QueueUid,
   type Result,
   type UserName,
   type VhostName,
 } from '@warren/kernel'
-import { changedQueue } from './apply/change-queue.ts'
 import { connectionClosedCommand, newQueue } from './apply/queue.ts'
 import { changedDefinitionsOf } from './changed-definitions.ts'
 import { decide } from './decide.ts'
 import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
+import { copyDefinitions } from './dry-run/definitions-copy.ts'
 import { type DryRunPart, type DryRunScript, dryRun, dryRunFor } from './dry-run/dry-run.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
@@ -43,7 +42,6 @@ import type { PolicySubject } from './policies/policy-table.ts'
 import { type PolicyPreview, previewPolicy } from './policy-preview.ts'
 import { Router } from './routing/router.ts'
 import type {
-  ChangeQueue,
   Command,
   CommandOk,
   ConnectionClosed,
@@ -84,7 +82,6 @@ import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
 import { hasCapability } from './upgrades/capabilities.ts'
 import { AccessControl } from './users/access-control.ts'
-import { disabledFlagOf } from './validation/disabled-flag.ts'
 import { validateCommand } from './validation/validate-command.ts'
 
 export interface Applied {
@@ -204,14 +201,9 @@ export class Metadata {
     return valid.ok ? previewPolicy(this.#state, command) : valid
   }
 
-  /** The queue as `command` would leave it, or the reason why the command would be refused. Nothing changes. */
-  previewChange(command: ChangeQueue): Result<QueueRecord, DomainError> {
-    const flag = disabledFlagOf(command, this.featureFlags)
-    if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
-    const outcome = this.evaluate(command)
-    if (outcome?.ok === false) return outcome
-    const before = present(this.queueByUid(command.uid)) // An unknown queue has been refused.
-    return ok(outcome === undefined ? changedQueue(this.#state, before, command, this.appliedIndex + 1) : before)
+  /** A copy to which a dry run applies commands about definitions. It is made in slices of about a millisecond. */
+  *copyDefinitions(vhosts: ReadonlySet<VhostName>): Generator<void, Metadata> {
+    return new Metadata(yield* copyDefinitions(this.#state, vhosts))
   }
 
   /** The effects that commands about members and sites would have, in parts of a few milliseconds. Nothing changes. */
@@ -497,6 +489,10 @@ export class Metadata {
 
   permission(user: UserName, vhost: VhostName): PermissionRecord | undefined {
     return this.#state.permission(user, vhost)
+  }
+
+  topicPermission(user: UserName, vhost: VhostName, exchange: ExchangeName): TopicPermissionRecord | undefined {
+    return this.#state.topicPermission(user, vhost, exchange)
   }
 
   topicPermissions(): Iterable<TopicPermissionRecord> {

@@ -4,7 +4,7 @@ export { addressErrorKind, type BrokerAddress, parseBrokerAddress, shownAddress 
 export { SPARE_DELIVERIES } from './amqp10/inspecting-source.ts'
 export { type BodySample, fingerprint } from './carrying/tally.ts'
 export type { ByteStream, Dialer, StreamOwner } from './client/byte-stream.ts'
-export { FederationLinks, policiesWithoutUpstream } from './federation/federation-links.ts'
+export { FederationLinks, linkSubjectsOf, policiesWithoutUpstream } from './federation/federation-links.ts'
 export type { FederationLinkStatus } from './federation/link-run.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
 export { type Fault, fault, wrongValue } from './parameters/field-rules.ts'

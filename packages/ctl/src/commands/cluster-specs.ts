@@ -54,31 +54,26 @@ export const CLUSTER_SPECS = inSection('Cluster', [
     name: 'forget_cluster_node',
     summary:
       'Removes a stopped node from the cluster, and deletes the durable queues that have no other replica in any site',
-    usage: '[--offline] [--dry-run] [--force] <existing_cluster_member_node>',
+    usage: '[--offline] [--force] <existing_cluster_member_node>',
     arguments: [{ name: 'existing_cluster_member_node', text: 'The node to be removed' }],
     options: [
       {
         flags: '--offline',
         text: 'runs on a disc node that is stopped or waiting while all other nodes are down; it then starts without them',
       },
-      { flags: '--dry-run', text: 'names the queues that would be deleted or restored, and changes nothing' },
       { flags: '--force', text: "accepts the loss of a queue's last copy in the standby site" },
       DATA_DIRECTORY,
     ],
-    extraArguments: ({ options }) => (options['dry-run'] === true ? ['--dry-run'] : []),
+    hasDryRun: true,
     check: ({ options }) =>
-      options['dry-run'] === true && options['offline'] === true
-        ? badArgument('--dry-run cannot be combined with --offline.')
+      ('dry-run' in options || 'confirmation' in options) && options['offline'] === true
+        ? badArgument('--dry-run and --confirmation cannot be combined with --offline.')
         : undefined,
-    banner: ({ arguments: [member = ''], options }) =>
-      `${options['dry-run'] === true ? 'Checking the removal of' : 'Removing'} node ${withoutPort(member)} from the cluster`,
-    risks: ({ arguments: [member = ''], options }) =>
-      options['dry-run'] === true
-        ? []
-        : [
-            `if ${withoutPort(member)} still serves clients behind a network partition, stop it now, or the cluster can split permanently`,
-            ...(options['offline'] === true ? [FORCED_START_RISK] : []),
-          ],
+    banner: ({ arguments: [member = ''] }) => `Removing node ${withoutPort(member)} from the cluster`,
+    risks: ({ arguments: [member = ''], options }) => [
+      `if ${withoutPort(member)} still serves clients behind a network partition, stop it now, or the cluster can split permanently`,
+      ...(options['offline'] === true ? [FORCED_START_RISK] : []),
+    ],
     whileDown: ({ options }) => options['offline'] === true,
   },
   {

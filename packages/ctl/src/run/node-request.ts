@@ -81,8 +81,7 @@ const TIMEOUT_SECONDS_MAX = 100 * 366 * 86_400
 
 export function toRequest(invocation: Invocation, password: string | undefined, run: CtlRun): ControlRequest {
   const { spec, options, columns, timeoutSeconds } = invocation
-  const given =
-    spec.name === 'stop' ? [] : [...completeNodes(invocation, run), ...(spec.extraArguments?.(invocation) ?? [])]
+  const given = spec.name === 'stop' ? [] : completeNodes(invocation, run)
   const hasVhost = spec.coversAllVhosts !== true || invocation.hasVhost === true
   return {
     command: spec.requestName?.(invocation) ?? spec.name,

@@ -91,8 +91,6 @@ export interface CommandSpec {
   readonly aliases?: readonly string[]
   /** The command name that is sent to the node, if it differs from `name`. */
   readonly requestName?: (invocation: Invocation) => string
-  /** Further arguments for the node. A node of 0.7.0 requires `--dry-run` of `forget_cluster_node` as one. */
-  readonly extraArguments?: (invocation: Invocation) => readonly string[]
   /** The command takes `--dry-run` and `--confirmation` (`dry-run-spec.ts`). */
   readonly hasDryRun?: true
   readonly section: HelpSection

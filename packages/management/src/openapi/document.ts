@@ -147,9 +147,11 @@ function operationOf(tag: string, method: string, route: string, info: EndpointI
   }
 }
 
-function descriptionOf({ needs, permissions, isStrict }: EndpointInfo): string {
+const DRY_RUN_TEXT = ' Has a dry run below /api/dry-run, and takes its confirmation below /api/confirmed.'
+
+function descriptionOf({ needs, permissions, isStrict, hasDryRun }: EndpointInfo): string {
   if (needs === 'nobody') return 'Requires no authentication.'
-  const access = `Requires the ${needs} tag${permissions === undefined ? '' : `, and permission to ${permissions}`}.`
+  const access = `Requires the ${needs} tag${permissions === undefined ? '' : `, and permission to ${permissions}`}.${hasDryRun ? DRY_RUN_TEXT : ''}`
   return isStrict ? `${access} Specific to Warren: unknown fields and query parameters are refused.` : access
 }
 

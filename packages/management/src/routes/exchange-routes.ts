@@ -3,10 +3,10 @@
 import { exactInteger, tableToPlain } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import type { BindingRecord, ExchangeRecord } from '@warren/model'
-import { exchangeName, JSON_OBJECT, listBindings, listExchanges } from '@warren/operations'
+import { deleteExchange, exchangeName, JSON_OBJECT, listBindings, listExchanges } from '@warren/operations'
 import type { Exchange } from '@warren/operations/types'
 import { z } from 'zod'
-import { adapterEndpoint, listEndpoint, performAtPath } from '../endpoint/action-endpoint.ts'
+import { adapterEndpoint, confirm, listEndpoint, performAtPath } from '../endpoint/action-endpoint.ts'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -73,9 +73,9 @@ export const EXCHANGE_ROUTES: Resources = {
       body: EXCHANGE_BODY,
       permissions: 'configure the exchange',
     }),
-    DELETE: endpoint('management', 'Delete an exchange', deleteExchange, {
+    DELETE: adapterEndpoint(deleteExchange, deleteAsUser, {
       query: { 'if-unused': IF_UNUSED },
-      permissions: 'configure the exchange',
+      hasDryRun: true,
     }),
   },
   '/exchanges/:vhost/:name/bindings/source': {
@@ -153,9 +153,10 @@ async function declareExchange(call: Call, body: JsonObject): Promise<Reply> {
   return exists ? NO_CONTENT : CREATED
 }
 
-async function deleteExchange(call: Call): Promise<Reply> {
+async function deleteAsUser(call: Call): Promise<Reply> {
   const { name } = exchangeOf(call)
   const ifUnused = call.query.get('if-unused') === 'true'
+  await confirm(call, deleteExchange, { vhost: call.vhost, name, ifUnused })
   await requestAsUser(call, {}, (channel, done) => channel.deleteExchange({ exchange: name, ifUnused }, done))
   return NO_CONTENT
 }

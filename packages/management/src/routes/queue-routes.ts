@@ -21,6 +21,7 @@ import {
   listReplicas,
   memberNamed,
   membersOf,
+  mustBeEmpty,
   purgeQueue,
   type QueueView,
   queueOwner,
@@ -29,7 +30,14 @@ import {
   syncMirrors,
 } from '@warren/operations'
 import { z } from 'zod'
-import { actionEndpoint, adapterEndpoint, listEndpoint, perform, performAtPath } from '../endpoint/action-endpoint.ts'
+import {
+  actionEndpoint,
+  adapterEndpoint,
+  confirm,
+  listEndpoint,
+  perform,
+  performAtPath,
+} from '../endpoint/action-endpoint.ts'
 import { flag, tableOf } from '../endpoint/body-fields.ts'
 import { type Call, parameter } from '../endpoint/call.ts'
 import {
@@ -108,7 +116,7 @@ export const QUEUE_ROUTES: Resources = {
   '/queues/:vhost/:name': {
     GET: adapterEndpoint(listQueues, showQueue, { summary: 'Get a queue', query: RATES_QUERY }),
     PUT: adapterEndpoint(declareQueue, putQueue, { body: QUEUE_BODY }),
-    DELETE: adapterEndpoint(deleteQueue, deleteAsUser, { query: DELETE_QUERY }),
+    DELETE: adapterEndpoint(deleteQueue, deleteAsUser, { query: DELETE_QUERY, hasDryRun: true }),
   },
   '/queues/:vhost/:name/bindings': {
     GET: listEndpoint(listBindings, queueBindings, { summary: 'List the bindings of a queue', withoutVhost: 'runs' }),
@@ -291,10 +299,17 @@ async function putQueue(call: Call, body: JsonObject): Promise<Reply> {
 
 /** A session checks the permission and deletes, because RabbitMQ responds with the errors of AMQP. */
 async function deleteAsUser(call: Call): Promise<Reply> {
-  const { name } = queueOf(call)
-  const ifUnused = call.query.get('if-unused') === 'true'
-  const ifEmpty = call.query.get('if-empty') === 'true'
-  await requestAsUser(call, {}, (channel, done) => channel.deleteQueue({ queue: name, ifUnused, ifEmpty }, done))
+  const queue = queueOf(call)
+  const asked = { ifUnused: call.query.get('if-unused') === 'true', ifEmpty: call.query.get('if-empty') === 'true' }
+  const isBoundToEmpty = mustBeEmpty(queue, await confirm(call, deleteQueue, asked))
+  const request = { queue: queue.name, ...asked, ifEmpty: asked.ifEmpty || isBoundToEmpty }
+  try {
+    await requestAsUser(call, {}, (channel, done) => channel.deleteQueue(request, done))
+  } catch (error) {
+    // If a message has arrived since the check, the response has the new effects.
+    if (isBoundToEmpty) await confirm(call, deleteQueue, asked)
+    throw error
+  }
   return NO_CONTENT
 }
 

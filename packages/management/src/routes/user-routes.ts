@@ -74,7 +74,7 @@ export const USER_ROUTES: Resources = {
   },
   '/users/:user': {
     GET: adapterEndpoint(listUsers, showUser, { summary: 'Get a user' }),
-    PUT: adapterEndpoint(addUser, putUser, { summary: 'Create or update a user', body: USER_BODY }),
+    PUT: adapterEndpoint(addUser, putUser, { summary: 'Create or update a user', body: USER_BODY, hasDryRun: true }),
     DELETE: actionEndpoint(deleteUser, (call) => ({ name: unprotected(call, userOf(call).name) })),
   },
   '/users/:user/permissions': {

@@ -163,21 +163,3 @@ test.each([
   replica.do({ ...changing(queue, { name: 'r' }), arguments: queue.arguments })
   expect(placementChanges(queue, replica.queue('r'))).toEqual({})
 })
-
-test('a preview shows the queue as the change leaves it, or the refusal, and changes nothing', () => {
-  const { replica, queue } = placedQueue({})
-  const { metadata } = replica
-  const command = changing(queue, { name: 'r', arguments: { 'x-max-priority': 5 } })
-  const preview = metadata.previewChange(command)
-  expect(metadata.previewChange(changing(queue, {}))).toEqual({ ok: true, value: queue })
-  expect(metadata.previewChange({ ...command, uid: 0 })).toEqual({ ok: false, error: { kind: 'noSuchQueue', uid: 0 } })
-  expect(replica.queue('q')).toEqual(queue)
-  replica.do(command)
-  expect(preview).toEqual({ ok: true, value: replica.queue('r') })
-})
-
-test('a preview is refused while the feature flag for changes is disabled', () => {
-  const { replica, queue } = open()
-  const preview = replica.metadata.previewChange(changing(queue, { name: 'r' }))
-  expect(preview).toMatchObject({ ok: false, error: { kind: 'featureFlagDisabled' } })
-})

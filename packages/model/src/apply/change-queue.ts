@@ -160,12 +160,7 @@ function droppedQueueChange(
 }
 
 /** Returns the changed record, with the policies of its new name and type and the replicas that they require. */
-export function changedQueue(
-  state: MetadataState,
-  before: QueueRecord,
-  command: ChangeQueue,
-  index: number,
-): QueueRecord {
+function changedQueue(state: MetadataState, before: QueueRecord, command: ChangeQueue, index: number): QueueRecord {
   const { vhost } = before
   const type = queueTypeOf(command.arguments)
   const policy = state.policies.get(vhost)?.match(type, command.name)?.record.name

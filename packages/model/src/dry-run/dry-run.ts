@@ -116,7 +116,7 @@ function run(copy: MetadataState, script: DryRunScript, decide: Decide): DryRunP
 }
 
 /** Records are immutable (MODEL-4), so a copy shares them. */
-function copyOfMembers(state: MetadataState): MetadataState {
+export function copyOfMembers(state: MetadataState): MetadataState {
   const copy = new MetadataState()
   copy.appliedIndex = state.appliedIndex
   copy.sites = state.sites

@@ -163,6 +163,21 @@ export class Router {
     return this.#before(topology, topology?.queue(queue))
   }
 
+  /** Whether a message with some key and headers can reach a queue that `isWanted` from the exchange. */
+  reachesQueue(vhost: VhostName, exchange: ExchangeName, isWanted: (queue: QueueRecord) => boolean): boolean {
+    const exchanges = this.#vhosts.get(vhost)?.exchanges
+    const reached = new Set([exchanges?.get(exchange)])
+    for (const node of reached) {
+      const { alternateExchange } = node?.record ?? {}
+      if (alternateExchange !== undefined) reached.add(exchanges?.get(alternateExchange))
+      for (const { target } of node?.matcher.bindings() ?? []) {
+        if (target.kind === 'exchange') reached.add(target)
+        else if (isWanted(target.record)) return true
+      }
+    }
+    return false
+  }
+
   /** Like `sourcesOf`, for an exchange. The result includes the exchange itself only if it is part of a cycle. */
   exchangesBefore(vhost: VhostName, exchange: ExchangeName): ReadonlySet<ExchangeName> {
     const topology = this.#vhosts.get(vhost)

@@ -3,6 +3,7 @@
 import { ok } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import type { NodeControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { parseName } from '../registry/entry-points.ts'
@@ -26,6 +27,11 @@ export const addUser = defineAction({
   run({ app, node }, { name, password, passwordHash = '', tags }) {
     const hash = password === undefined ? ok(passwordHash) : hashOf(node, password)
     return hash.ok ? app.propose({ kind: 'addUser', name, passwordHash: hash.value, tags: [...new Set(tags)] }) : hash
+  },
+  // One route creates and updates users, so it needs a dry run for both.
+  dryRun(context, { name, password, tags }) {
+    const hash = password === undefined ? ok('') : hashOf(context.node, password)
+    return hash.ok ? effectsOfCommands(context, [{ kind: 'addUser', name, passwordHash: hash.value, tags }]) : hash
   },
   commands: [
     {
@@ -57,18 +63,28 @@ export const hashPassword = defineAction({
   route: { at: 'POST /auth/hash_password', section: 'Users and permissions', responds: 'json', wrapIn: 'ok' },
 })
 
+const USER_CHANGE = z.object({ name: USER, ...CREDENTIALS, tags: STRINGS.optional() })
+
 export const updateUser = defineAction({
   name: 'updateUser',
   summary: "Change a user's password or tags",
-  input: z.object({ name: USER, ...CREDENTIALS, tags: STRINGS.optional() }),
+  input: USER_CHANGE,
   permission: { tag: 'administrator' },
-  run(place, { name, password, passwordHash, tags }) {
-    const hash = password === undefined ? ok(passwordHash) : hashOf(place.node, password)
-    if (!hash.ok) return hash
-    const commands: Command[] = []
-    if (hash.value !== undefined) commands.push({ kind: 'changePassword', name, passwordHash: hash.value })
-    if (tags !== undefined) commands.push({ kind: 'setUserTags', name, tags: [...new Set(tags)] })
-    return proposeAll(place, commands)
+  run(place, change) {
+    const commands = updateCommands(place.node, change)
+    return commands.ok ? proposeAll(place, commands.value) : commands
+  },
+  dryRun(context, change) {
+    const commands = updateCommands(context.node, change)
+    if (!commands.ok) return commands
+    // The same password gets a new salt, which is no loss.
+    const stored = context.app.metadata.user(change.name)?.passwordHash ?? ''
+    const isSame =
+      stored !== '' && change.password !== undefined && context.node.verifyPassword(stored, change.password)
+    return effectsOfCommands(
+      context,
+      commands.value.filter(({ kind }) => !isSame || kind !== 'changePassword'),
+    )
   },
   commands: [
     {
@@ -117,6 +133,7 @@ export const deleteUser = defineAction({
   input: z.object({ name: USER }),
   permission: { tag: 'administrator' },
   run: ({ app }, { name }) => app.propose({ kind: 'deleteUser', name }),
+  dryRun: (context, { name }) => effectsOfCommands(context, [{ kind: 'deleteUser', name }]),
   commands: [
     {
       name: 'delete_user',
@@ -136,6 +153,7 @@ export const setPermissions = defineAction({
   input: z.object({ ...SUBJECT, configure: z.string(), write: z.string(), read: z.string() }),
   permission: { tag: 'administrator' },
   run: ({ app }, input) => app.propose({ kind: 'setPermissions', ...input }),
+  dryRun: (context, input) => effectsOfCommands(context, [{ kind: 'setPermissions', ...input }]),
   commands: [
     {
       name: 'set_permissions',
@@ -158,6 +176,7 @@ export const clearPermissions = defineAction({
   input: z.object(SUBJECT),
   permission: { tag: 'administrator' },
   run: ({ app }, input) => app.propose({ kind: 'clearPermissions', ...input }),
+  dryRun: (context, input) => effectsOfCommands(context, [{ kind: 'clearPermissions', ...input }]),
   commands: [
     {
       name: 'clear_permissions',
@@ -176,6 +195,7 @@ export const setTopicPermissions = defineAction({
   input: z.object({ ...SUBJECT, exchange: EXCHANGE, write: z.string(), read: z.string() }),
   permission: { tag: 'administrator' },
   run: ({ app }, input) => app.propose({ kind: 'setTopicPermissions', ...input }),
+  dryRun: (context, input) => effectsOfCommands(context, [{ kind: 'setTopicPermissions', ...input }]),
   commands: [
     {
       name: 'set_topic_permissions',
@@ -198,6 +218,7 @@ export const clearTopicPermissions = defineAction({
   input: z.object({ ...SUBJECT, exchange: EXCHANGE.exactOptional() }),
   permission: { tag: 'administrator' },
   run: ({ app }, input) => app.propose({ kind: 'clearTopicPermissions', ...input }),
+  dryRun: (context, input) => effectsOfCommands(context, [{ kind: 'clearTopicPermissions', ...input }]),
   commands: [
     {
       name: 'clear_topic_permissions',
@@ -215,6 +236,16 @@ export const clearTopicPermissions = defineAction({
     },
   ],
 })
+
+function updateCommands(node: NodeControl, change: z.output<typeof USER_CHANGE>): Outcome<readonly Command[]> {
+  const { name, password, passwordHash, tags } = change
+  const hash = password === undefined ? ok(passwordHash) : hashOf(node, password)
+  if (!hash.ok) return hash
+  const commands: Command[] = []
+  if (hash.value !== undefined) commands.push({ kind: 'changePassword', name, passwordHash: hash.value })
+  if (tags !== undefined) commands.push({ kind: 'setUserTags', name, tags: [...new Set(tags)] })
+  return ok(commands)
+}
 
 function hashOf(node: NodeControl, password: string): Outcome<string> {
   const problem = node.settings.passwordProblem(password)

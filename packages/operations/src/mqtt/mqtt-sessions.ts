@@ -1,16 +1,19 @@
 /** Lists, searches and deletes MQTT sessions. */
 
-import { ok } from '@warren/kernel'
-import { MqttService, type MqttSessionFacts, type SessionSelector } from '@warren/mqtt-state'
+import { ok, type VhostName } from '@warren/kernel'
+import { MqttService, type MqttSessionFacts, type SessionSelector, sessionQueueName } from '@warren/mqtt-state'
 import { z } from 'zod'
-import { defineAction } from '../registry/action.ts'
+import { effectsOfCommands } from '../effects/command-effects.ts'
+import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
+import { combinedEffects, type FoundEffects } from '../registry/effects.ts'
 import { VHOST, VHOSTS } from '../registry/fields.ts'
 import { runOnAllNodes } from '../registry/run-action.ts'
 import { askMqtt } from './mqtt-request.ts'
 
+const CONTAINS_LENGTH_MAX = 1_024
 const SEARCH = z.object({
   /** A part of the client id, in any case. */
-  contains: z.string().max(1_024).optional(),
+  contains: z.string().max(CONTAINS_LENGTH_MAX).optional(),
   /** Only the first rows are needed. */
   limit: z.int().positive().optional(),
   /** Includes the sessions that have ended, while a node remembers their disconnect. */
@@ -118,6 +121,7 @@ export const deleteMqttSession = defineAction({
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost, clientId }) =>
     askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
+  dryRun: sessionEffects,
   route: { at: 'DELETE /mqtt/sessions/:vhost/:name', section: 'MQTT', parameters: { name: 'clientId' } },
   commands: [
     {
@@ -129,6 +133,40 @@ export const deleteMqttSession = defineAction({
     },
   ],
 })
+
+async function sessionEffects(
+  context: ActionContext,
+  { vhost, clientId }: { readonly vhost: VhostName; readonly clientId: string },
+): Promise<Outcome<FoundEffects>> {
+  const queues = ([0, 1] as const).flatMap(
+    (qos) => context.app.metadata.queue(vhost, sessionQueueName(clientId, qos)) ?? [],
+  )
+  const deletions = queues.map(({ name, uid }) => ({ kind: 'deleteQueue', vhost, name, uid, force: true }) as const)
+  const ofQueues = await effectsOfCommands(context, deletions)
+  if (!ofQueues.ok) return ofQueues
+
+  const object = { kind: 'mqtt_session', vhost, name: clientId } as const
+  const search = { contains: clientId.slice(0, CONTAINS_LENGTH_MAX) }
+  const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts: [vhost], search })
+  const clients = answers
+    .flatMap(({ value }) => ('rows' in value ? value.rows : value))
+    .filter(({ name }) => name === clientId)
+  const reason = 'the session is deleted'
+  return ok(
+    combinedEffects(ofQueues.value, {
+      objects: queues.length + clients.length > 0 ? [{ object, change: 'deleted', reason: '' }] : [],
+      connections: clients.map(({ user, connection }) => ({ user, vhost, names: [connection ?? clientId], reason })),
+      // A session without a queue has only the messages that are in flight.
+      messages: (queues.length > 0 ? [] : clients).map(({ messages_unacknowledged: count }) => {
+        return { object, fate: 'lost', count, unacknowledged: count, reason }
+      }),
+      unknown:
+        warnings.length === 0
+          ? []
+          : [{ object, text: 'whether the client is connected, because a node did not respond' }],
+    }),
+  )
+}
 
 type SessionName = Pick<MqttSessionRow, 'vhost' | 'name'>
 

@@ -22,8 +22,16 @@ import {
   wrongValue,
 } from '@warren/shovel'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import { MUTE_PREFIX } from '../findings/finding.ts'
-import { type ActingUser, defineAction, type Outcome, type Refusal, refusal } from '../registry/action.ts'
+import {
+  type ActingUser,
+  type ActionContext,
+  defineAction,
+  type Outcome,
+  type Refusal,
+  refusal,
+} from '../registry/action.ts'
 import { parseDocument } from '../registry/entry-points.ts'
 import { isJsonObject, JSON_VALUE, VHOST } from '../registry/fields.ts'
 
@@ -123,6 +131,13 @@ function invalid(faults: readonly Fault[]): Result<never, Refusal> {
   return fail({ kind: 'rejected', text, problems: faults.flatMap(({ problems }) => problems) })
 }
 
+function settingCommand({ app, user }: ActionContext, parameter: ComponentParameter): Outcome<Setting> {
+  const valid = componentCommand(app.metadata, parameter, user?.principal)
+  const { component, value } = parameter
+  const faults = valid.ok && component === SHOVEL ? [...bytePropertyFaults(value), ...ignoredOptionFaults(value)] : []
+  return faults.length > 0 ? invalid(faults) : valid
+}
+
 const PARAMETER = { component: z.string(), vhost: VHOST, name: z.string() }
 
 export const setParameter = defineAction({
@@ -130,12 +145,13 @@ export const setParameter = defineAction({
   summary: 'Set a runtime parameter',
   input: z.object({ ...PARAMETER, value: JSON_VALUE }),
   permission: { tag: 'policymaker' },
-  run({ app, user }, parameter) {
-    const valid = componentCommand(app.metadata, parameter, user?.principal)
-    const { component, value } = parameter
-    const faults = valid.ok && component === SHOVEL ? [...bytePropertyFaults(value), ...ignoredOptionFaults(value)] : []
-    const command = faults.length > 0 ? invalid(faults) : valid
-    return command.ok ? app.propose(command.value) : command
+  run(context, parameter) {
+    const command = settingCommand(context, parameter)
+    return command.ok ? context.app.propose(command.value) : command
+  },
+  dryRun(context, parameter) {
+    const command = settingCommand(context, parameter)
+    return command.ok ? effectsOfCommands(context, [command.value]) : command
   },
   commands: [
     {
@@ -185,6 +201,12 @@ export const clearParameter = defineAction({
     if (problem !== undefined) return problem
     const outcome = await app.propose({ kind: 'clearParameter', ...parameter })
     return outcome.ok && !outcome.value.changed ? refusal('missing', 'Parameter does not exist') : outcome
+  },
+  dryRun(context, parameter) {
+    const problem = parameter.component === '' ? muteRefusal(context.user, parameter.name) : undefined
+    if (problem !== undefined) return problem
+    if (context.app.metadata.parameter(parameter) === undefined) return refusal('missing', 'Parameter does not exist')
+    return effectsOfCommands(context, [{ kind: 'clearParameter', ...parameter }])
   },
   commands: [
     {

@@ -11,10 +11,11 @@ import {
   VHOST_LIMITS,
 } from '@warren/model'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import { gatherRows, USAGE_COLUMNS } from '../lists/clients.ts'
 import { type Row, toRow } from '../lists/columns.ts'
 import type { Place } from '../node/node-control.ts'
-import { defineAction, refusal } from '../registry/action.ts'
+import { defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { isJsonObject, JSON_VALUE, type JsonObject, USER, VHOSTS } from '../registry/fields.ts'
 
@@ -69,10 +70,12 @@ export const setLimits = defineAction({
   input: z.object({ owner: OWNER, limits: JSON_VALUE }),
   permission: { tag: 'administrator' },
   run({ app }, { owner, limits }) {
-    const checked = checkLimits(owner.kind, limits)
-    if (!checked.ok) return refusal('rejected', `Validation failed\n\n${checked.error}\n`)
-    const others = owner.kind === 'user' ? limitsOf(app.metadata, owner) : {}
-    return app.propose(limitsCommand(owner, { ...others, ...checked.value }))
+    const command = settingCommand(app.metadata, owner, limits)
+    return command.ok ? app.propose(command.value) : command
+  },
+  dryRun(context, { owner, limits }) {
+    const command = settingCommand(context.app.metadata, owner, limits)
+    return command.ok ? effectsOfCommands(context, [command.value]) : command
   },
   commands: [
     {
@@ -109,12 +112,9 @@ export const clearLimits = defineAction({
   summary: 'Clear one or all limits of a virtual host or user',
   input: z.object({ owner: OWNER, limit: z.string().optional() }),
   permission: { tag: 'administrator' },
-  run({ app }, { owner, limit }) {
-    const others = Object.entries(limitsOf(app.metadata, owner)).filter(
-      ([name]) => limit !== undefined && name !== limit,
-    )
-    return app.propose(limitsCommand(owner, Object.fromEntries(others)))
-  },
+  run: ({ app }, { owner, limit }) => app.propose(clearingCommand(app.metadata, owner, limit)),
+  dryRun: (context, { owner, limit }) =>
+    effectsOfCommands(context, [clearingCommand(context.app.metadata, owner, limit)]),
   commands: [
     {
       name: 'clear_vhost_limits',
@@ -136,6 +136,19 @@ export const clearLimits = defineAction({
     },
   ],
 })
+
+function settingCommand(metadata: Metadata, owner: LimitOwner, limits: Json): Outcome<Command> {
+  const checked = checkLimits(owner.kind, limits)
+  if (!checked.ok) return refusal('rejected', `Validation failed\n\n${checked.error}\n`)
+  const others = owner.kind === 'user' ? limitsOf(metadata, owner) : {}
+  return ok(limitsCommand(owner, { ...others, ...checked.value }))
+}
+
+/** Without `limit`, all limits are cleared. */
+function clearingCommand(metadata: Metadata, owner: LimitOwner, limit: string | undefined): Command {
+  const others = Object.entries(limitsOf(metadata, owner)).filter(([name]) => limit !== undefined && name !== limit)
+  return limitsCommand(owner, Object.fromEntries(others))
+}
 
 export function limitsCommand(owner: LimitOwner, limits: JsonObject): Command {
   const { component, vhost, name } = limitsParameter(owner)

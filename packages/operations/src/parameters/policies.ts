@@ -2,6 +2,7 @@
 
 import { ok } from '@warren/kernel'
 import { type Command, OPERATOR_POLICY_KEYS } from '@warren/model'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import { keepingMeaning } from '../formats/translated-policy.ts'
 import { meaningNotes, storedPolicy } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
@@ -32,6 +33,8 @@ export const setPolicy = defineAction({
   input: POLICY_RULE,
   permission: { tag: 'policymaker' },
   run: (place, rule) => set(place, { kind: 'setPolicy', ...rule }),
+  dryRun: (context, rule) =>
+    effectsOfCommands(context, [keepingMeaning(context.app.metadata, { kind: 'setPolicy', ...rule })]),
   commands: [
     {
       name: 'set_policy',
@@ -55,6 +58,8 @@ export const setOperatorPolicy = defineAction({
   input: POLICY_RULE,
   permission: { tag: 'administrator' },
   run: (place, rule) => set(place, { kind: 'setOperatorPolicy', ...rule }),
+  dryRun: (context, rule) =>
+    effectsOfCommands(context, [keepingMeaning(context.app.metadata, { kind: 'setOperatorPolicy', ...rule })]),
   commands: [
     {
       name: 'set_operator_policy',
@@ -82,6 +87,7 @@ export const clearPolicy = defineAction({
   input: POLICY_KEY,
   permission: { tag: 'policymaker' },
   run: ({ app }, key) => app.propose({ kind: 'clearPolicy', ...key }),
+  dryRun: (context, key) => effectsOfCommands(context, [{ kind: 'clearPolicy', ...key }]),
   commands: [
     {
       name: 'clear_policy',
@@ -99,6 +105,7 @@ export const clearOperatorPolicy = defineAction({
   input: POLICY_KEY,
   permission: { tag: 'administrator' },
   run: ({ app }, key) => app.propose({ kind: 'clearOperatorPolicy', ...key }),
+  dryRun: (context, key) => effectsOfCommands(context, [{ kind: 'clearOperatorPolicy', ...key }]),
   commands: [
     {
       name: 'clear_operator_policy',

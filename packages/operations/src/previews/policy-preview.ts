@@ -2,10 +2,9 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { tableLookup } from '@warren/codec'
-import { grouped, ok, parseJson, type Result } from '@warren/kernel'
+import { grouped, ok, parseJson } from '@warren/kernel'
 import {
   type Command,
-  type DomainError,
   isForQueueType,
   type Json,
   limitsClassicDeliveries,
@@ -15,14 +14,12 @@ import {
   type SetPolicy,
 } from '@warren/model'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
+import { previewTexts } from '../effects/preview-texts.ts'
 import { keepingMeaning } from '../formats/translated-policy.ts'
-import type { Place } from '../node/node-control.ts'
-import { isQueueDown, queueNumbers } from '../queues/queue-view.ts'
-import { defineAction } from '../registry/action.ts'
+import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
 import { type CommandRows, parseLenientJson } from '../registry/entry-points.ts'
 import { POLICY, VHOST } from '../registry/fields.ts'
-import { membersOf } from '../registry/run-action.ts'
-import { queueEffects, queueLosses } from '../topology/change-preview.ts'
 
 type PolicyEffect = {
   readonly object: { readonly kind: 'queue' | 'exchange'; readonly vhost: string; readonly name: string }
@@ -114,14 +111,13 @@ function effectRows({ items, total, overlapping_policies: others }: PolicyEffect
 }
 
 async function policyEffects(
-  place: Place,
+  place: ActionContext,
   command: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
-): Promise<Result<PolicyEffects, DomainError>> {
+): Promise<Outcome<PolicyEffects>> {
   const { metadata } = place.app
   const preview = metadata.previewPolicy(command)
   if (!preview.ok) return preview
   const { queues, exchanges, rivals } = preview.value
-  const members = membersOf(place)
   const isOperators = command.kind === 'setOperatorPolicy'
   const named = ({ policy, operatorPolicy }: PreviewedQueue['before']): string | null =>
     (isOperators ? operatorPolicy : policy) ?? null
@@ -135,19 +131,16 @@ async function policyEffects(
   const groups = grouped([...queues, ...exchanges], isChanged)
   const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
-  const up = shown
-    .flatMap((one) => ('after' in one ? [one.before] : []))
-    .filter((queue) => !isQueueDown(queue, members))
-  const numbers = await queueNumbers(place, up, { contents: false, warnings: [] })
-  const nameOf = (node: PreviewedQueue['before']['leader']): string => members.get(node)?.name ?? node
+  const found = await effectsOfCommands(place, [command])
+  if (!found.ok) return found
+  const textsOf = previewTexts(metadata, found.value)
   const queueEffect = (queue: PreviewedQueue): PolicyEffect => {
     const { before, after, definitionBefore, definitionAfter } = queue
     return {
       object: { kind: 'queue', vhost: before.vhost, name: before.name },
       before: { policy: named(before), definition: plain(definitionBefore) },
       after: { policy: named(after), definition: plain(definitionAfter) },
-      effects: queueEffects(queue, numbers.get(before.uid), nameOf),
-      losses: queueLosses(queue, numbers.get(before.uid)),
+      ...textsOf(queue),
     }
   }
   const overlapping = rivals.map(({ name }) => name)

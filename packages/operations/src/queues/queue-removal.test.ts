@@ -3,7 +3,8 @@ import { COMMIT_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { failure, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { runOnQueue } from '../registry/run-action.ts'
-import { deleteQueue, purgeQueue } from './queue-removal.ts'
+import { deleteQueue } from '../topology/deletions.ts'
+import { purgeQueue } from './queue-removal.ts'
 
 const ALWAYS = { ifUnused: false, ifEmpty: false }
 

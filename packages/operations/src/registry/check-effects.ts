@@ -4,7 +4,7 @@ import type { QueueRecord } from '@warren/model'
 import type { z } from 'zod'
 import { type ActionContext, type EntryAction, type Outcome, refusal } from './action.ts'
 import { parseConfirmation } from './confirmation.ts'
-import { type Confirmed, combinedEffects, type Effects } from './effects.ts'
+import { type Confirmed, combinedEffects, type Effects, type FoundEffects } from './effects.ts'
 import { reportEffects } from './effects-report.ts'
 import { parseActionInput } from './run-action.ts'
 
@@ -28,21 +28,30 @@ export async function checkEffects<Schema extends z.ZodObject, Output>(
 ): Promise<Outcome<Verdict>> {
   const { intent, input, queue } = request
   if (intent.kind === 'run') return ok({ kind: 'run', confirmed: undefined })
-  if (action.dryRun === undefined) return refusal('invalid', 'this action has no dry run')
+  const { dryRun } = action
+  if (dryRun === undefined) return refusal('invalid', 'this action has no dry run')
   const parsed = parseActionInput<Schema>(action.input, input)
   if (!parsed.ok) return parsed
 
+  const subject = queue as QueueRecord & undefined // Present exactly for a queue action.
+  return verdictOn(intent, async (confirmed) => dryRun({ ...context, confirmed }, parsed.value, subject))
+}
+
+/** For an operation that is not an action, such as the removal of a node. */
+export async function verdictOn(
+  intent: Exclude<Intent, { kind: 'run' }>,
+  dryRun: (confirmed: Confirmed | undefined) => Promise<Outcome<FoundEffects>>,
+): Promise<Outcome<Verdict>> {
   const confirmed = intent.kind === 'confirmed' ? parseConfirmation(intent.confirmation) : undefined
   if (intent.kind === 'confirmed' && confirmed === undefined) {
     return refusal('invalid', 'the confirmation is not one that a dry run has returned')
   }
-  const subject = queue as QueueRecord & undefined // Present exactly for a queue action.
-  const found = await action.dryRun({ ...context, confirmed }, parsed.value, subject)
+  const found = await dryRun(confirmed)
   if (!found.ok) return found
   if (confirmed === undefined) return ok({ kind: 'dryRun', effects: reportEffects(found.value) })
   if (confirmed.covers(combinedEffects(found.value))) return ok({ kind: 'run', confirmed })
 
   // The next confirmation starts from the present, not from the positions of the refused one.
-  const fresh = found.value.positions === undefined ? found : await action.dryRun(context, parsed.value, subject)
+  const fresh = (found.value.positions ?? []).length === 0 ? found : await dryRun(undefined)
   return fresh.ok ? ok({ kind: 'exceeded', effects: reportEffects(fresh.value) }) : fresh
 }

@@ -43,7 +43,7 @@ export function parseConfirmation(text: string): Confirmation | undefined {
     [...harms].every(([harm, count]) => count <= (confirmed.get(harm) ?? -1) * GROWTH_MAX)
   return {
     positionOf: (uid) => positions.get(String(uid)),
-    namesMessagesOf: (object) => FATES.some((fate) => confirmed.has(digest([fate, keyOf(object)]))),
+    namesMessagesOf: (object) => [...FATES, 'unknown'].some((fate) => confirmed.has(digest([fate, keyOf(object)]))),
     covers(effects) {
       // A queue that was declared again under its name has another uid, and so no confirmed position.
       if (!effects.positions.every(({ uid }) => positions.has(String(uid)))) return false

@@ -94,7 +94,7 @@ export type Effects = EffectLists & {
 export interface Confirmed {
   /** Undefined if the dry run reported no position for the queue. */
   positionOf(uid: number): string | undefined
-  /** Whether the dry run reported any messages of the object. */
+  /** Whether the dry run reported any messages of the object, or that their number is unknown. */
   namesMessagesOf(object: NamedObject): boolean
 }
 
@@ -103,6 +103,11 @@ export function queueObject({ vhost, name }: { readonly vhost: string; readonly 
 }
 
 export function combinedEffects(...parts: readonly FoundEffects[]): Required<FoundEffects> {
+  return joinedEffects(parts)
+}
+
+/** For more parts than a call can have arguments. Omits the entries without messages. */
+export function joinedEffects(parts: readonly FoundEffects[]): Required<FoundEffects> {
   return {
     messages: parts.flatMap(({ messages = [] }) => messages.filter(({ count }) => count > 0)),
     objects: parts.flatMap(({ objects = [] }) => objects),

@@ -13,6 +13,7 @@ import {
   withDefaultType,
 } from '@warren/model'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import type { Place } from '../node/node-control.ts'
 import { defineAction, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { type Converted, doubleQuoted, invalid } from '../registry/entry-points.ts'
@@ -86,6 +87,10 @@ export const changeQueue = defineQueueAction({
     const command = changeCommand(queue, change)
     return command.ok ? previewChange(place, queue, command.value) : command
   },
+  dryRun(context, change, queue) {
+    const command = changeCommand(queue, change)
+    return command.ok ? effectsOfCommands(context, [command.value]) : command
+  },
   route: {
     at: 'POST /queues/:vhost/:name/change',
     section: 'Queues',
@@ -106,13 +111,8 @@ export const changeQueue = defineQueueAction({
           parse: parseArguments,
         },
         { flags: '--forget', text: 'stops accepting the former names and arguments of the queue' },
-        {
-          flags: '--dry-run',
-          text: 'validates the change and shows its result and effects without applying it',
-          field: 'dry_run',
-          sentAs: 'check_queue_change',
-        },
       ],
+      banner: "Changing queue '<queue>' in vhost '{vhost}' ...",
       refusesUnknownOptions: true,
       errors: { invalid: '--type differs from x-queue-type in --arguments' },
       hasPlainErrors: true,

@@ -18,6 +18,7 @@ import {
   type VhostRecord,
 } from '@warren/model'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import type { DeletedQueue } from '../node/deleted-queues.ts'
 import type { AppControl, NodeSettings } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal } from '../registry/action.ts'
@@ -291,15 +292,14 @@ export const deleteVhost = defineAction({
   input: z.object({ name: VHOST }),
   permission: { tag: 'administrator' },
   async run({ app }, { name }): Promise<Outcome<readonly DeletedQueue[]>> {
-    const isProtected = [...app.metadata.parameters()].some(
-      (one) => one.component === VHOST_PROTECTION && one.vhost === name,
-    )
-    if (isProtected)
-      return refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
+    const refused = protectionRefusal(app.metadata, name)
+    if (refused !== undefined) return refused
     const queues = [...app.metadata.queues(name)]
     const outcome = await app.propose({ kind: 'deleteVhost', name })
     return outcome.ok ? ok(queues) : outcome
   },
+  dryRun: (context, { name }) =>
+    protectionRefusal(context.app.metadata, name) ?? effectsOfCommands(context, [{ kind: 'deleteVhost', name }]),
   commands: [
     {
       name: 'delete_vhost',
@@ -310,6 +310,12 @@ export const deleteVhost = defineAction({
     },
   ],
 })
+
+function protectionRefusal(metadata: Metadata, name: VhostName): Outcome<never> | undefined {
+  if (![...metadata.parameters()].some((one) => one.component === VHOST_PROTECTION && one.vhost === name))
+    return undefined
+  return refusal('protected', `Refusing to delete virtual host '${name}' because it is protected from deletion`)
+}
 
 /** Enables `amq.rabbitmq.event` for the whole cluster (RabbitMQ: the plugin `rabbitmq_event_exchange`). */
 const EVENT_PARAMETER = { component: EVENT_EXCHANGE_PARAMETER, name: EVENT_EXCHANGE_PARAMETER }

@@ -58,7 +58,7 @@ export class FederationLinks {
     this.isNeeded = [...metadata().vhosts()].some(({ name }) => [...metadata().policies(name)].some(hasUpstreams))
     if (this.isNeeded && !this.#isOver && mayRun()) {
       const members = [...metadata().members()]
-      for (const subject of subjectsOf(metadata())) {
+      for (const subject of linkSubjectsOf(metadata())) {
         const id = idOf(subject)
         if (ownerOf(id, members) === self) wanted.set(id, subject)
       }
@@ -161,7 +161,8 @@ function withRoutingKeyForm(metadata: Metadata, binding: BindingRecord): Binding
   return { ...binding, routingKey: routingKey.replaceAll('/', '.') as RoutingKey } // Of the same length.
 }
 
-function* subjectsOf(metadata: Metadata): Iterable<LinkSubject> {
+/** One link for each federated exchange or queue and each of its upstreams. */
+export function* linkSubjectsOf(metadata: Metadata): Iterable<LinkSubject> {
   for (const { name: vhost } of metadata.vhosts()) {
     const policies = new Map([...metadata.policies(vhost)].filter(hasUpstreams).map((policy) => [policy.name, policy]))
     if (policies.size === 0) continue

@@ -185,7 +185,7 @@ const BY_TAG: readonly Row[] = [
     GET /federation-links/:vhost
     GET /federation-links/:vhost/state/down`,
   ),
-  ...rows('monitoring', true, 'GET /cluster\nGET /nodes/:node/unavailable-queues'),
+  ...rows('monitoring', true, 'GET /cluster\nGET /nodes/:node/unavailable-queues\nGET /nodes/:node/removal'),
   ...rows('administrator', true, 'POST /queues/:vhost/:name/move'),
   { route: 'POST /auth/hash_password', tag: 'administrator', isOwn: true, permissions: [], body: { password: 'p' } },
   ...rows('management', true, 'GET /health/checks/standby-lag'),

@@ -59,7 +59,7 @@ export const CLUSTER_COMMANDS: ControlCommandTable = {
     },
   }),
   // This command has its own error for a stopped application.
-  forget_cluster_node: { needs: 'anything', run: forget },
+  forget_cluster_node: { needs: 'anything', hasDryRun: true, run: forget },
   await_online_nodes: { needs: 'running', arguments: 1, run: awaitOnlineNodes },
   rotate_cookie: { needs: 'running', arguments: 0, run: rotateCookie },
   promote_standby: { needs: 'anything', arguments: 0, run: promote },

@@ -1,19 +1,28 @@
 /** `forget_cluster_node` and its dry run. */
 import type { ForgetError } from '@warren/cluster'
-import { assertNever, type NodeName, withoutPort } from '@warren/kernel'
+import { assertNever, type NodeName, ok, withoutPort } from '@warren/kernel'
 import type { MemberRecord, RemovalPreview } from '@warren/model'
 import {
   deletedQueueText,
   deletionCause,
+  type Intent,
   incompleteText,
   lastCopyRefusal,
   type MembershipControl,
+  mayHaveKeptMessages,
+  removalEffects,
   removalLosses,
   standbyWarnings,
+  verdictOn,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
+
+import { accepted } from '../../adapter/action-command.ts'
 import { type CommandContext, CommandRefusal, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
+
 import { type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../adapter/failures.ts'
+
+import { effectsReply } from '../../adapter/intent.ts'
 import { forgetFromOffline, onlineWithOfflineFlag } from './lifecycle-commands.ts'
 
 type RemovalContext = CommandContext & { readonly app: MembershipControl }
@@ -24,17 +33,29 @@ interface Removal extends RemovalPreview {
 
 export async function forget(context: CommandContext): Promise<ControlReply> {
   const { node, request, log, emitRow } = context
-  // ctl repeats --dry-run as an argument, which a node of 0.7.0 requires.
-  const isDryRun = flagOption(request, 'dry-run')
-  const [text = ''] = exactArguments(request, isDryRun ? 2 : 1)
+  // The ctl of 0.7.0 repeats --dry-run as an argument.
+  const isRepeated = context.intent === undefined && flagOption(request, 'dry-run')
+  const intent: Intent = context.intent ?? { kind: isRepeated ? 'dryRun' : 'run' }
+  const [text = ''] = exactArguments(request, isRepeated ? 2 : 1)
   const name = withoutPort(text)
   // With --offline, a node that waits for an upgrade is forced to start, as when it waits for a majority.
   const app = node.app() ?? (flagOption(request, 'offline') ? undefined : node.upgrading?.())
-  if (isDryRun) return app === undefined ? wrongState('running') : dryRun({ ...context, app }, name)
+  if (app === undefined && intent.kind !== 'run') return wrongState('running')
   if (app === undefined) return forgetFromOffline(context, name as NodeName) // Only looked up.
   if (flagOption(request, 'offline')) return onlineWithOfflineFlag()
 
-  const { member, deleted, deletedExchanges, incomplete } = await announce({ ...context, app }, name)
+  const { member, ...losses } = await findRemoval({ ...context, app }, name)
+  if (intent.kind !== 'run') {
+    if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
+    const verdict = accepted(await verdictOn(intent, async () => ok(await removalEffects({ node, app }, member))))
+    if (verdict.kind === 'dryRun' && isRepeated) for (const warning of verdict.effects.summary) emitRow({ warning })
+    if (verdict.kind !== 'run') return effectsReply(verdict)
+  }
+
+  // The cost of the standby site's lag is reported before anything changes.
+  const lag = losses.restored.length === 0 ? undefined : app.standby?.status().lag
+  for (const warning of standbyWarnings(app.metadata, losses, lag?.confirmedBeforeMs)) emitRow({ warning })
+  const { deleted, deletedExchanges, incomplete } = losses
   const outcome = await app.forgetMember(member.id)
   if (!outcome.ok) return forgetRefused(outcome.error)
   await app.barrier()
@@ -48,7 +69,7 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
     emitRow({ warning: incompleteText(queue) })
   }
 
-  if (mayHaveKeptMessages(app, member)) {
+  if (mayHaveKeptMessages({ app }, member)) {
     log.warn('removed a standby member after a promotion: messages that only it had cannot be republished', {
       removed: name,
     })
@@ -57,27 +78,8 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
   return DONE
 }
 
-/** The member may still be running, so that an operator can ask before stopping it. */
-async function dryRun(context: RemovalContext, nodeName: string): Promise<ControlReply> {
-  const { app, emitRow } = context
-  const { member, deleted, deletedExchanges, incomplete } = await announce(context, nodeName)
-  if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
-
-  const warnings = [
-    ...deleted.map(({ vhost, name }) => `queue '${name}' in vhost '${vhost}' would be deleted, with its messages`),
-    ...deletedExchanges.map(({ vhost, name }) => `exchange '${name}' in vhost '${vhost}' would be deleted`),
-    ...incomplete.map(incompleteText),
-  ]
-  if (mayHaveKeptMessages(app, member))
-    warnings.push(`messages that only node ${member.name} had at the promotion could no longer be republished`)
-  if (member.running) warnings.push(`node ${member.name} must be stopped before it can be removed`)
-  for (const warning of warnings) emitRow({ warning })
-  emitRow({ message: 'This was a dry run: nothing was changed.' })
-  return DONE
-}
-
-/** Reports the cost of the standby site's lag before anything changes. Throws the refusal of RESORT-7. */
-async function announce({ app, request, emitRow }: RemovalContext, name: string): Promise<Removal> {
+/** Throws the refusal of RESORT-7. */
+async function findRemoval({ app, request }: RemovalContext, name: string): Promise<Removal> {
   await app.barrier() // The member may have joined through another node a moment ago.
   const member = [...app.metadata.allMembers()].find((one) => one.name === name)
   if (member === undefined) throw new CommandRefusal(notClusterNode())
@@ -85,15 +87,7 @@ async function announce({ app, request, emitRow }: RemovalContext, name: string)
   const losses = await removalLosses(app.metadata, member.id)
   const refusal = flagOption(request, 'force') ? undefined : lastCopyRefusal(app.metadata, losses)
   if (refusal !== undefined) throw new CommandRefusal(refused(refusal))
-
-  const lag = losses.restored.length === 0 ? undefined : app.standby?.status().lag
-  for (const warning of standbyWarnings(app.metadata, losses, lag?.confirmedBeforeMs)) emitRow({ warning })
   return { ...losses, member }
-}
-
-/** A stopped node cannot report whether it has such messages. */
-function mayHaveKeptMessages(app: MembershipControl, member: MemberRecord): boolean {
-  return member.isStandby && app.metadata.sites.promotions > 0
 }
 
 function forgetRefused(refusal: ForgetError): Failure {

@@ -18,14 +18,15 @@ import { actionCommand, queueOrNotFound, warningsReply } from '../../adapter/act
 import { type AppContext, CommandRefusal, type ControlCommandTable, DONE, done } from '../../adapter/command.ts'
 import { badArgument, notClusterNode, queueRefusal, refused, wrongState } from '../../adapter/failures.ts'
 
-const CHANGE = actionCommand(changeQueue, {
-  input: withChange,
-  reply: (preview, _, { dry_run }) => (dry_run === true ? done(preview) : DONE),
-})
+const CHANGE = actionCommand(changeQueue, { input: withChange })
 
 export const QUEUE_COMMANDS: ControlCommandTable = {
   change_queue: CHANGE,
-  check_queue_change: CHANGE,
+  // The name under which the ctl of 0.7.0 sends `change_queue --dry-run`.
+  check_queue_change: {
+    ...CHANGE,
+    run: (context: AppContext) => CHANGE.run({ ...context, intent: { kind: 'dryRun' } }),
+  },
   delete_queue: actionCommand(deleteQueue, {
     reply: (count) => done({ ready_messages: count }),
     refused: (error) => queueRefusal(actionErrorText(error)),

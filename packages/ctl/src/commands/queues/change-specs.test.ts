@@ -16,7 +16,7 @@ async function commandSentFor(line: string): Promise<string | undefined> {
 
 test('a dry run is sent under its own name', async () => {
   expect(await commandSentFor('change_queue q --name r')).toBe('change_queue')
-  expect(await commandSentFor('change_queue q --name r --dry-run')).toBe('check_queue_change')
+  expect(await commandSentFor('change_queue q --name r --dry-run')).toBe('checked:change_queue')
 })
 
 test.each([

@@ -48,15 +48,6 @@ export const QUEUE_SPECS = inSection('Queues', [
       REBALANCED.includes(type) ? [`Re-balancing leaders of ${type} queues...`] : [],
     result: { kind: 'done', text: leadersTable, json: leaderRows },
   }),
-  adapted('change_queue', {
-    banner: ({ vhost, arguments: [queue], options }) =>
-      `${options['dry-run'] === true ? 'Previewing the change of' : 'Changing'} queue '${queue}' in vhost '${vhost}' ...`,
-    result: {
-      kind: 'done',
-      text: (preview) => (preview === undefined ? '' : JSON.stringify(preview, undefined, 2)),
-      json: (preview) => preview ?? '',
-    },
-  }),
 ])
 
 function leadersTable(value: Json | undefined): string {

@@ -73,7 +73,7 @@ export const PARAMETER_ROUTES: Resources = {
         refused: (error) => (error.kind === 'rejected' ? escapedRefusal(error) : undefined),
       },
     ),
-    DELETE: adapterEndpoint(clearParameter, deleteParameter),
+    DELETE: adapterEndpoint(clearParameter, deleteParameter, { hasDryRun: true }),
   },
   // These change the same as `/vhost-limits` and `/operator-policies`, and so require the same tag.
   [`/parameters/${VHOST_LIMITS}/:vhost/:name`]: operatorComponent(
@@ -131,8 +131,12 @@ function operatorComponent(
     PUT: adapterEndpoint(actions.set, withComponent(put), {
       summary: `Set a parameter of ${component}`,
       body: VALUE_BODY,
+      hasDryRun: true,
     }),
-    DELETE: adapterEndpoint(actions.clear, withComponent(remove), { summary: `Delete a parameter of ${component}` }),
+    DELETE: adapterEndpoint(actions.clear, withComponent(remove), {
+      summary: `Delete a parameter of ${component}`,
+      hasDryRun: true,
+    }),
   }
 }
 

@@ -88,7 +88,7 @@ function policyResource(table: Table): Resource {
       summary: `Get ${noun}`,
       query: ORIGIN_QUERY,
     }),
-    PUT: adapterEndpoint(set, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY }),
+    PUT: adapterEndpoint(set, (call, body) => putPolicy(call, body, table), { body: POLICY_BODY, hasDryRun: true }),
     DELETE: actionEndpoint(clear, (call) => policyOf(call, table)),
   }
 }

@@ -1,0 +1,61 @@
+/** Copies the definitions, so that a dry run can apply any command about them. Records are immutable, and so shared. */
+import type { VhostName } from '@warren/kernel'
+import { exchangeBytes } from '../memory/definition-bytes.ts'
+import { VhostTopology } from '../routing/topology.ts'
+import { Change } from '../state/change.ts'
+import type { MetadataState } from '../state/state.ts'
+import { copyOfMembers } from './dry-run.ts'
+
+/** Copying this many records takes about a millisecond. */
+const SLICE_RECORDS = 256
+
+/**
+ * Yields between slices, and returns the state as it was at the first step. Only the vhosts in `filled` have their
+ * exchanges, queues, bindings and policies, so a free choice between nodes can differ from the real one.
+ */
+export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<VhostName>): Generator<void, MetadataState> {
+  const copy = copyOfMembers(state)
+  const filling = new Change(copy, copy.appliedIndex)
+  const steps: Iterable<void>[] = [
+    each(state.users.values(), (user) => filling.putUser(user)),
+    each(state.permissions.values(), (permission) => filling.putPermission(permission)),
+    each(state.topicPermissions.values(), (permission) => filling.putTopicPermission(permission)),
+    each(state.parameters.values(), (parameter) => filling.putParameter(parameter)),
+  ]
+  for (const [vhost, original] of state.vhosts) {
+    const topology = new VhostTopology(original.record, copy.routingCounter, copy.featureFlags)
+    copy.vhosts.set(vhost, topology)
+    if (!filled.has(vhost)) continue
+    steps.push(
+      each(state.policies.get(vhost)?.records() ?? [], (policy) => filling.putPolicy(policy)),
+      each(state.operatorPolicies.get(vhost)?.records() ?? [], (policy) => filling.putOperatorPolicy(policy)),
+      each(recordsOf(original.exchanges.values()), (exchange) => {
+        topology.addExchange(exchange)
+        copy.totals.add(vhost, exchangeBytes(exchange))
+      }),
+      each(recordsOf(original.queues.values()), (queue) => filling.addQueue(queue)),
+      each(recordsOf(original.bindings()), (binding) => filling.addBinding(binding)),
+    )
+  }
+
+  let count = 0
+  for (const step of steps) {
+    for (const _ of step) {
+      count += 1
+      if (count % SLICE_RECORDS === 0) yield
+    }
+  }
+  return copy
+}
+
+function recordsOf<Item>(nodes: Iterable<{ readonly record: Item }>): readonly Item[] {
+  return Array.from(nodes, ({ record }) => record)
+}
+
+/** Lists the records at once, and adds one of them in each later step. */
+function each<Item>(records: Iterable<Item>, add: (record: Item) => void): Iterable<void> {
+  const listed = [...records]
+  return (function* () {
+    for (const record of listed) yield add(record)
+  })()
+}

@@ -1,0 +1,45 @@
+/** The effects of deleting queues. */
+import { isTransactionQueue, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
+import type { Place } from '../node/node-control.ts'
+import type { StatisticsJson } from '../node/node-reports.ts'
+import { messagesIn } from '../queues/queue-view.ts'
+import { type FoundEffects, joinedEffects, type ObjectEffect, queueObject } from '../registry/effects.ts'
+import { countsOf, unknownCount } from './queue-counts.ts'
+
+/** `cause` completes "because". It is absent for a queue that the operator has named, and for its internal queues. */
+export type QueueDeletion = { readonly queue: QueueRecord; readonly cause?: string }
+
+export async function deletionEffects(place: Place, deletions: readonly QueueDeletion[]): Promise<FoundEffects> {
+  const queues = deletions.map(({ queue }) => queue)
+  const counts = await countsOf(place, queues)
+  return joinedEffects(deletions.map((deletion) => effectsOfOne(place, deletion, counts.get(deletion.queue.uid))))
+}
+
+function effectsOfOne(place: Place, { queue, cause }: QueueDeletion, numbers?: StatisticsJson): FoundEffects {
+  const object = queueObject(queue)
+  // An internal queue matters to an operator only if it has messages.
+  const objects: ObjectEffect[] = roleOf(queue.name).isInternal
+    ? []
+    : [{ object, change: 'deleted', reason: cause ?? '' }]
+  if (numbers === undefined) return { objects, unknown: [unknownCount(place, queue, 'loses')] }
+
+  const { messagesUnacknowledged: unacknowledged, consumers } = numbers
+  const reason = cause ?? ownCause(queue)
+  // The entries of a transaction queue include decisions, which are not messages.
+  const limit = isTransactionQueue(queue.name) && ({ at_most: true } as const)
+  return {
+    objects,
+    messages: [{ object, fate: 'lost', count: messagesIn(numbers), unacknowledged, ...limit, reason }],
+    notes:
+      cause === undefined && consumers > 0
+        ? [`Consumers of queue '${queue.name}' that are cancelled: ${consumers}.`]
+        : [],
+  }
+}
+
+function ownCause({ name }: QueueRecord): string {
+  const source = retainedFrom(name)
+  if (source !== undefined) return `the retained dropped messages of queue '${source}' are deleted with it`
+  const served = servedResource(name)
+  return served === undefined ? 'the queue is deleted' : `the messages of exchange '${served.name}' are deleted with it`
+}

@@ -1,0 +1,153 @@
+import { type Broker, startBroker } from '@warren/server'
+import { connect } from 'amqplib'
+import { connectAsync } from 'mqtt'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { dryRunClient } from './dry-run-client.ts'
+
+const EVERYTHING = { configure: '.*', write: '.*', read: '.*' }
+const SETTLED = { timeout: 10_000 }
+
+let broker: Broker
+let api: ReturnType<typeof dryRunClient>
+
+beforeAll(async () => {
+  broker = await startBroker({ http: true, protocols: ['mqtt'] })
+  api = dryRunClient(broker)
+})
+afterAll(() => broker.stop())
+
+async function openChannel(user = 'guest') {
+  const connection = await connect(`amqp://${user}:${user}@127.0.0.1:${broker.port}`)
+  connection.on('error', () => undefined)
+  onTestFinished(() => connection.close().catch(() => undefined))
+  return (await connection.createConfirmChannel()).on('error', () => undefined)
+}
+
+async function publish(channel, exchange: string, key: string, count: number) {
+  for (let at = 0; at < count; at += 1) channel.publish(exchange, key, Buffer.from('m'), { persistent: true })
+  await channel.waitForConfirms()
+}
+
+async function addUser(name: string, permissions = EVERYTHING, tags = 'management') {
+  await api.must('PUT', `/users/${name}`, { password: name, tags })
+  await api.must('PUT', `/permissions/%2F/${name}`, permissions)
+}
+
+async function lengthOf(queue: string) {
+  return (await api.send('GET', `/queues/%2F/${queue}`)).json.messages
+}
+
+test('the deletion of a queue names its retained dropped messages', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('keeps', { maxLength: 1, arguments: { 'x-retain-dropped': 600_000 } })
+  await publish(channel, '', 'keeps', 26)
+  await expect.poll(() => lengthOf('amq.dropped.keeps'), SETTLED).toBe(25)
+
+  expect((await api.dryRun('DELETE', '/queues/%2F/keeps')).summary).toEqual([
+    'In total, 26 messages will be lost.',
+    "25 messages of queue 'amq.dropped.keeps' in vhost '/' will be lost, because the retained dropped messages of queue 'keeps' are deleted with it.",
+    "1 message of queue 'keeps' in vhost '/' will be lost, because the queue is deleted.",
+    "Queue 'keeps' in vhost '/' will be deleted.",
+  ])
+})
+
+test('a queue that was confirmed as empty is not deleted once it has messages', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('fills')
+  const empty = await api.dryRun('DELETE', '/queues/%2F/fills')
+  await publish(channel, '', 'fills', 1000)
+
+  const refusal = await api.confirmed(empty, 'DELETE', '/queues/%2F/fills')
+  expect(refusal).toMatchObject({
+    status: 409,
+    json: { error: 'effects_changed', effects: { totals: { lost: 1000 } } },
+  })
+  expect(await lengthOf('fills')).toBe(1000)
+  expect((await api.confirmed(refusal.json.effects, 'DELETE', '/queues/%2F/fills')).status).toBe(204)
+})
+
+test('the deletion of a shovel from an exchange counts the messages that wait for it', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('full', { maxLength: 0, overflow: 'reject-publish' })
+  const ends = { 'src-uri': 'amqp://', 'src-exchange': 'amq.direct', 'src-exchange-key': 'k', 'dest-uri': 'amqp://' }
+  await api.must('PUT', '/parameters/shovel/%2F/s', { value: { ...ends, 'dest-queue': 'full' } })
+  await expect.poll(async () => (await api.must('GET', '/shovels'))[0]?.state, SETTLED).toBe('running')
+  await publish(channel, 'amq.direct', 'k', 27)
+
+  const effects = await api.dryRun('DELETE', '/shovels/vhost/%2F/s')
+
+  expect(effects).toMatchObject({
+    totals: { lost: 27 },
+    unknown: [],
+    objects: [{ object: { kind: 'shovel', name: 's' } }],
+  })
+  expect((await api.confirmed(effects, 'DELETE', '/parameters/shovel/%2F/s')).status).toBe(204)
+})
+
+test("the deletion of an MQTT session counts its messages, and names its client's connection", async () => {
+  const options = { clientId: 'device', clean: false, username: 'guest', password: 'guest', reconnectPeriod: 0 }
+  const client = await connectAsync(broker.urls.mqtt, options)
+  await client.subscribeAsync('news', { qos: 1 })
+  expect((await api.dryRun('DELETE', '/mqtt/sessions/%2F/device')).connections).toMatchObject([{ user: 'guest' }])
+  await client.endAsync()
+  await publish(await openChannel(), 'amq.topic', 'news', 3)
+
+  const effects = await api.dryRun('DELETE', '/mqtt/sessions/%2F/device')
+
+  expect(effects).toMatchObject({ totals: { lost: 3 }, connections: [] })
+})
+
+test('a change of a user names the lost password and tags, but not a password that stays', async () => {
+  await addUser('ann')
+  const lossesOf = async (body) => (await api.dryRun('PUT', '/users/ann', body)).access.map(({ loses }) => loses)
+
+  expect(await lossesOf({ password: 'ann', tags: 'management,monitoring' })).toEqual([])
+  expect(await lossesOf({ password: 'new', tags: '' })).toEqual(['the present password', 'the tag management'])
+  expect(await lossesOf({ tags: 'management' })).toEqual(['the password, and can no longer log in with one'])
+  expect((await dryRunClient(broker, 'ann').send('GET', '/whoami')).status).toBe(200)
+})
+
+test('narrow permissions are named before they are replaced', async () => {
+  await addUser('bob', { configure: '', write: '^team', read: '.*' })
+
+  expect((await api.dryRun('PUT', '/permissions/%2F/bob', EVERYTHING)).access).toEqual([
+    { user: 'bob', vhost: '/', loses: "the write pattern '^team' (replaced by '.*')" },
+  ])
+})
+
+test('a lost read permission ends a consumer, and with it an auto-delete queue', async () => {
+  await addUser('eve')
+  const channel = await openChannel('eve')
+  await channel.assertQueue('auto', { autoDelete: true })
+  await channel.consume('auto', () => undefined)
+  await publish(channel, '', 'auto', 2)
+  const request = ['PUT', '/permissions/%2F/eve', { ...EVERYTHING, read: '^other' }] as const
+
+  const effects = await api.dryRun(...request)
+
+  expect(effects.messages).toMatchObject([{ object: { name: 'auto' }, fate: 'lost', count: 2, unacknowledged: 2 }])
+  await api.confirmed(effects, ...request)
+  await expect.poll(async () => (await api.send('GET', '/queues/%2F/auto')).status, SETTLED).toBe(404)
+})
+
+test("a dry run needs the action's permission", async () => {
+  await addUser('reader', { configure: '', write: '', read: '.*' })
+  await api.must('PUT', '/queues/%2F/guarded', {})
+  await api.must('PUT', '/exchanges/%2F/guarded', { type: 'direct' })
+  const { send } = dryRunClient(broker, 'reader')
+
+  for (const path of ['/queues/%2F/guarded', '/exchanges/%2F/guarded', '/vhosts/%2F', '/users/guest']) {
+    expect((await send('DELETE', `/dry-run${path}`)).status, path).toBe(401)
+  }
+})
+
+test('a dry run or a confirmation is refused wherever it would be ignored', async () => {
+  await api.must('PUT', '/queues/%2F/stays', {})
+  const header = { 'x-warren-confirmation': 'x' }
+
+  expect((await api.send('PUT', '/dry-run/queues/%2F/never', {})).status).toBe(404)
+  expect((await api.send('DELETE', '/confirmed/queues/%2F/stays')).status).toBe(400)
+  expect((await api.send('DELETE', '/confirmed/queues/%2F/stays', undefined, header)).status).toBe(400)
+  expect((await api.send('DELETE', '/queues/%2F/stays', undefined, header)).status).toBe(400)
+  expect([await lengthOf('never'), await lengthOf('stays')]).toEqual([undefined, 0])
+})
