@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { heapFlags } from '@warren/testkit/nodes'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { LONG } from './suite/long-tests.ts'
+import { LongTestsReporter } from './suite/long-tests-reporter.ts'
 import { NoSkipsReporter } from './suite/no-skips-reporter.ts'
 
 type TestOptions = NonNullable<TestProjectInlineConfiguration['test']>
@@ -93,7 +94,7 @@ export default defineConfig({
   root,
   test: {
     maxWorkers: 2,
-    reporters: ['default', new NoSkipsReporter()],
+    reporters: ['default', new NoSkipsReporter(), new LongTestsReporter()],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },
 })
