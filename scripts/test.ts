@@ -1,12 +1,24 @@
-// `npm test` runs the checks and the fast tests, `npm run check` only the checks, and `npm run slow-tests` the other
-// tests. Further arguments go to vitest. With a path, `npm test` runs the tests of both suites below it.
-import { type ChildProcess, spawn } from 'node:child_process'
+// `npm test` runs the fast checks and tests, `npm run check` all checks, and `npm run slow-tests` the other tests.
+// Further arguments go to vitest. With a path, `npm test` runs the tests of both suites below it.
+import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { constants, setPriority } from 'node:os'
 import { join, resolve } from 'node:path'
 
-type Step = { readonly name: string; readonly command: string; readonly args: readonly string[] }
-type Outcome = { readonly name: string; readonly isOk: boolean; readonly seconds: number; readonly output: string }
+interface Step {
+  readonly name: string
+  readonly command: string
+  readonly args: readonly string[]
+  /** At a low priority, a long check would finish after the tests, on one core. */
+  readonly isLong?: true
+}
+
+interface Outcome {
+  readonly name: string
+  readonly isOk: boolean
+  readonly seconds: number
+  readonly cpuSeconds: number
+  readonly output: string
+}
 
 const root = resolve(import.meta.dirname, '..')
 const bin = (name: string): string => join(root, 'node_modules', '.bin', name)
@@ -17,14 +29,19 @@ const isSlow = process.argv[2] === '--slow'
 if (isSlow) process.env['WARREN_TESTS'] = 'slow'
 else if (process.argv.slice(2).some((argument) => existsSync(argument))) process.env['WARREN_TESTS'] = 'all'
 const colors = `--colors=${process.stdout.isTTY ? 'force' : 'off'}`
+/** The rule against floating promises infers the types of every file, which takes longer than all other rules together. */
+const lintRules = `--config-path=${checksOnly ? '.biome-typed.json' : '.biome.json'}`
 
 /** Parallel type checkers repeat much of each other's work, and the other steps already keep the cores busy. */
-const TSC_FLAGS = ['--singleThreaded']
+function typeCheck(project: string, cacheName: string): readonly string[] {
+  const cache = join(root, 'node_modules', '.cache', `${cacheName}.tsbuildinfo`)
+  return ['-p', project, '--singleThreaded', '--incremental', '--tsBuildInfoFile', cache]
+}
 
 const CHECKS: readonly Step[] = [
-  { name: 'types', command: bin('tsc'), args: ['-p', '.', ...TSC_FLAGS] },
-  { name: 'types of the console', command: bin('tsc'), args: ['-p', 'packages/console', ...TSC_FLAGS] },
-  { name: 'format and lint', command: bin('biome'), args: ['ci', '--error-on-warnings', colors, '.'] },
+  { name: 'types', command: bin('tsc'), args: typeCheck('.', 'source'), isLong: true },
+  { name: 'types of the console', command: bin('tsc'), args: typeCheck('packages/console', 'console') },
+  { name: 'format and lint', command: bin('biome'), args: ['ci', lintRules, '--error-on-warnings', colors, '.'] },
   { name: 'layers', command: node, args: ['scripts/check-layers.ts'] },
   { name: 'style', command: node, args: ['scripts/check-style.ts'] },
   { name: 'manual', command: node, args: ['scripts/docs/check-docs.ts'] },
@@ -38,9 +55,12 @@ const TESTS: Step = {
 }
 
 // All steps run at once. The output of the checks is printed at the end, so that it does not mix with vitest's.
-const outcomes = await Promise.all([...(isSlow ? [] : CHECKS.map(runCheck)), ...(checksOnly ? [] : [runTests()])])
-for (const { name, isOk, seconds, output } of outcomes) {
-  console.log(`${output}== ${name}: ${isOk ? 'ok' : 'FAILED'} (${seconds.toFixed(1)} s)`)
+const steps = [...(isSlow ? [] : CHECKS), ...(checksOnly ? [] : [TESTS])]
+const outcomes = await Promise.all(steps.map(run))
+for (const { name, isOk, seconds, cpuSeconds, output } of outcomes) {
+  console.log(
+    `${output}== ${name}: ${isOk ? 'ok' : 'FAILED'} (${seconds.toFixed(1)} s, ${cpuSeconds.toFixed(1)} s of CPU time)`,
+  )
 }
 const failed = outcomes.filter(({ isOk }) => !isOk).map(({ name }) => name)
 console.log(`\n${outcomes.length - failed.length} passed, ${failed.length} failed`)
@@ -49,27 +69,37 @@ if (failed.length > 0) {
   process.exitCode = 1
 }
 
-function runTests(): Promise<Outcome> {
-  return outcomeOf(TESTS, spawn(TESTS.command, TESTS.args, { cwd: root, stdio: 'inherit' }))
-}
-
-function runCheck(step: Step): Promise<Outcome> {
-  const child = spawn(step.command, step.args, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
-  // Beside the tests, a check uses the CPU time that they leave while they wait, and does not delay their nodes.
-  if (!checksOnly && child.pid !== undefined) setPriority(child.pid, constants.priority.PRIORITY_LOW)
-  return outcomeOf(step, child)
-}
-
-function outcomeOf({ name, command }: Step, child: ChildProcess): Promise<Outcome> {
+function run(step: Step): Promise<Outcome> {
   const startedMs = performance.now()
+  // Node.js does not report the CPU time of a child process, but the shell's `times` does.
+  const script = '"$@" 3>&-; status=$?; times >&3; exit $status'
+  const stdio = step === TESTS ? (['inherit', 'inherit', 'inherit'] as const) : (['ignore', 'pipe', 'pipe'] as const)
+  const child = spawn('sh', ['-c', script, 'sh', ...niceness(step), step.command, ...step.args], {
+    cwd: root,
+    stdio: [...stdio, 'pipe'],
+  })
+
   let output = ''
+  let times = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream?.setEncoding('utf8').on('data', (text: string) => (output += text))
   }
-  child.on('error', (error) => (output += `${command} cannot be started (${error.message}); run 'npm install'\n`))
+  child.stdio[3]?.on('data', (bytes: Buffer) => (times += bytes))
   return new Promise((done) => {
-    child.on('close', (code) =>
-      done({ name, isOk: code === 0, seconds: (performance.now() - startedMs) / 1000, output }),
-    )
+    child.on('close', (code) => {
+      const seconds = (performance.now() - startedMs) / 1000
+      done({ name: step.name, isOk: code === 0, seconds, cpuSeconds: sumOfTimes(times), output })
+    })
   })
+}
+
+/** Beside the tests, a short check uses the CPU time that they leave while they wait, and does not delay their nodes. */
+function niceness(step: Step): readonly string[] {
+  return checksOnly || step === TESTS || step.isLong ? [] : ['nice', '-n', '19']
+}
+
+/** `times` prints user and system times such as `1m2.5s`. Some locales have a decimal comma. */
+function sumOfTimes(times: string): number {
+  const parts = [...times.replaceAll(',', '.').matchAll(/(\d+)m([\d.]+)s/g)]
+  return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0)
 }

@@ -10,7 +10,7 @@ const namesOf = (list) => list.map(({ name }) => name)
 
 test('every commit requires the unit tests, the simulator and the comparisons with the last release', () => {
   expect(namesOf(planForCommit(steps, 'abcdef', []).required)).toEqual(
-    expect.arrayContaining(['npm-test', 'long-unit-tests', 'fixed-seeds', 'new-seeds-1', 'upgrade']),
+    expect.arrayContaining(['npm-test', 'checks', 'long-unit-tests', 'fixed-seeds', 'new-seeds-1', 'upgrade']),
   )
 })
 
@@ -33,7 +33,12 @@ test('every rotating step comes first for some commit', () => {
 })
 
 test('a name selects a job, a step or everything', () => {
-  expect(namesOf(planForNames(steps, ['unit', 'kill']).required)).toEqual(['npm-test', 'long-unit-tests', 'kill'])
+  expect(namesOf(planForNames(steps, ['unit', 'kill']).required)).toEqual([
+    'npm-test',
+    'checks',
+    'long-unit-tests',
+    'kill',
+  ])
   expect(planForNames(steps, ['all']).required).toHaveLength(steps.length)
   expect(planForNames(steps, ['unit', 'unknown'])).toBeUndefined()
 })

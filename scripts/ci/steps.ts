@@ -64,6 +64,7 @@ export function stepsFor(commit: string): readonly Step[] {
 function unitSteps(): JobStep[] {
   return [
     { name: 'npm-test', command: ['npm', 'test'], seconds: 180, cores: 2, when: 'always', needs: ['debian'] },
+    { name: 'checks', command: ['npm', 'run', 'check'], seconds: 60, cores: 2, when: 'always' },
     slowTests('long-unit-tests', '--project exhaustive --project isolated', {
       ...WITH_NODES,
       seconds: 400,
