@@ -60,6 +60,7 @@ export type {
   ConsumerSink,
   DeleteOptions,
   GotMessage,
+  MessageRange,
   QueueError,
   QueueOperations,
   QueueStatistics,

@@ -140,6 +140,17 @@ export interface ConsumerFacts {
   readonly active: boolean
 }
 
+/**
+ * The ready and delayed messages that an operator has counted. An index is never reused, also not by a later leader, so
+ * every later arrival lies above `last`. A message that was unacknowledged and has been requeued since usually lies
+ * below `first`. With priorities it may lie within the range, so an action also stops after `count` messages.
+ */
+export interface MessageRange {
+  readonly first: number
+  readonly last: number
+  readonly count: number
+}
+
 /** Streams and remote handles report only the counters that are mandatory here. */
 export interface QueueStatistics extends Readonly<Partial<QueueCounts>> {
   readonly messagesReady: number

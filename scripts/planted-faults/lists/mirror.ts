@@ -323,6 +323,13 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/mirror/replica.test.ts',
   },
   {
+    name: 'mirror/purge-exceeds-the-counted-messages',
+    file: 'packages/queue/src/queue-machine.ts',
+    original: '.filter((index) => index <= last)',
+    faulty: '',
+    test: 'test/sim/mirror.test.ts',
+  },
+  {
     name: 'mirror/slices-purge-ends-at-unloaded-messages',
     file: 'packages/queue/src/queue-machine.ts',
     original: 'this.stored.load(max) //',

@@ -3,6 +3,7 @@
  * the length limits and are dropped first, because they were at the head of the queue.
  */
 
+import type { LogIndex } from '@warren/kernel'
 import { MESSAGE_REDELIVERED } from '../messages/message-meta.ts'
 import { MessageRing } from '../order/message-ring.ts'
 import type { ReadyOrder } from '../order/ready-order.ts'
@@ -63,6 +64,12 @@ export class Drops {
     while (count < max && this.#delayed.endFirst('purged')) count += 1
     for (; count < max && this.ready.takeUpTo(last); count += 1) this.#endTaken('purged')
     return count
+  }
+
+  /** Drops a message that is delayed, or ready and loaded. */
+  purgeOne(index: LogIndex): void {
+    this.#delayed.wakeOne(index)
+    if (this.ready.pull(index)) this.#endTaken('purged')
   }
 
   /** See `QueueMachine.expireBacklog`. */

@@ -147,6 +147,14 @@ export class StoredMessages {
     return nearest(indexLists, isBackwards, max) as LogIndex[]
   }
 
+  /** As `near` in ascending order, for the ready and delayed messages only. */
+  waitingFrom(from: number, max: number): readonly LogIndex[] {
+    this.#loadUpTo(from)
+    this.load(max)
+    const delayed = this.#others[OTHER_STATES.indexOf('delayed')]?.near(from, false, max) ?? []
+    return nearest([this.ready.near(from, false, max), delayed], false, max) as LogIndex[]
+  }
+
   /** Returns the indexes of the messages at these positions. Scans from the oldest message, O(n log n) at worst. */
   indexesAt(positions: ReadonlySet<number>): readonly LogIndex[] {
     const found: LogIndex[] = []

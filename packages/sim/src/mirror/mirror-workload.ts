@@ -205,7 +205,28 @@ export class MirrorWorkload {
       if (this.#dependencies.sent === undefined) purge(application, record, this.#dependencies)
     } else if (choice < 97) {
       this.#endRetryDelays(application, record)
+    } else if (choice < 99 && this.#dependencies.sent === undefined) {
+      this.#purgeCounted(application, record)
     }
+  }
+
+  /** An operator counts the messages at the queue's leader, and purges them later at whichever node leads it then. */
+  #purgeCounted({ directory }: SimBroker, { uid, name }: QueueRecord): void {
+    const queue = directory.localQueue(uid)
+    if (queue === undefined || queue.isClosed) return
+    const range = queue.operator.waitingRange()
+    const { lastIndex } = queue
+    this.#world.schedule(this.#world.between(0, OPERATOR_MS_MAX), () => {
+      const leaderId = this.#metadata.committed.queueByUid(uid)?.leader
+      const leader = this.#nodes()
+        .find(({ id }) => id === leaderId)
+        ?.application?.directory.localQueue(uid)
+      if (leader === undefined || leader.isClosed || this.#isOver) return
+      this.#world.note('purge counted', name, lastIndex)
+      const ledger = this.#dependencies.ledger.queue(uid)
+      ledger.countedIndex = Math.max(ledger.countedIndex, lastIndex)
+      leader.operator.purgeRange(range, () => {})
+    })
   }
 
   /** An operator ends the retry delays at the queue's leader. */

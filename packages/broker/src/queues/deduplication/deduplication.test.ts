@@ -304,6 +304,20 @@ test('a purge forgets the ids of a queue, but not those of messages that somebod
   expect(await drain()).toBe('a* c3')
 })
 
+test('a purge of a range forgets only the ids up to its end', async () => {
+  const { cluster, uid, publish, drain } = await open({ ...ON, 'x-cache-ttl': 60_000 })
+  publish('a', 'a')
+  const { operator, admission } = cluster.node('a').directory.localQueue(uid)
+  const range = operator.waitingRange()
+  publish('b', 'b')
+  operator.purgeRange(range, () => {})
+  await cluster.quiet()
+  expect(admission.idCount).toBe(1)
+  expect(await drain()).toBe('b')
+  for (const id of ['a', 'b']) publish(`${id}2`, id)
+  expect(await drain()).toBe('a2')
+})
+
 test('a node that remembers too many ids forgets the oldest of the queue with each new one', () => {
   const told: string[] = []
   let count = 0

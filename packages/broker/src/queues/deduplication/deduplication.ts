@@ -174,10 +174,11 @@ export class Deduplication {
     ids.take(id, idsMaxOf(ids, settings, isSpent), this.#dependencies.time.wallMs)
   }
 
-  /** A purge forgets the queue's own ids, as in RabbitMQ's plugin, but not those of exchanges. */
-  purged(): void {
+  /** A purge forgets the queue's own ids up to `lastIndex`, as in RabbitMQ's plugin, but not those of exchanges. */
+  purged(lastIndex = Number.POSITIVE_INFINITY): void {
+    const newest = this.#queue.nextIndex - 1
     this.refused()
-    this.#scopes.get(OWN)?.purged(this.#queue.nextIndex - 1)
+    this.#scopes.get(OWN)?.purged(Math.min(lastIndex, newest), lastIndex >= newest)
   }
 
   /** Forgets the scopes that no longer apply to the queue. */

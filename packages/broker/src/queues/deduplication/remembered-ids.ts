@@ -132,11 +132,17 @@ export class RememberedIds {
     )
   }
 
-  /** The queue was purged. The ids up to `index` are accepted again, except those of unacknowledged messages. */
-  purged(index: number): void {
-    if (this.#order.size === 0) return
+  /**
+   * The queue was purged. The ids up to `index` are accepted again, except those of unacknowledged messages. O(ids),
+   * unless the purge `isWhole` and so covers every id.
+   */
+  purged(index: number, isWhole = true): void {
+    if (this.#order.size === 0 || (!isWhole && index <= this.#voidTo)) return
     this.#voidTo = index
     this.#voidCount = this.#order.size
+    for (let at = 0; !isWhole && at < this.#order.size; at += 1) {
+      if (parseIdNote(this.#textOf(this.#order.at(at))).index > index) this.#voidCount -= 1
+    }
     this.#queue.note(NOTES.idsVoid, String(index))
   }
 

@@ -217,8 +217,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#reservations > 0
   }
 
-  purged(): void {
-    this.#deduplication?.purged()
+  purged(lastIndex?: number): void {
+    this.#deduplication?.purged(lastIndex)
   }
 
   /** Forgets unused ids after a deduplicating exchange was declared or deleted. */

@@ -3,11 +3,11 @@
  * queue has one such object while it is open (`LocalQueue.operator`).
  */
 
-import type { LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import type { LogIndex, NodeId, QueueUid, Result } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import type { LocalRequest } from '../../queue-operations.ts'
+import type { LocalRequest, MessageRange, QueueError } from '../../queue-operations.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import { forgetLost, type LostMessages, lostMessages } from '../records/notes/damage-notes.ts'
 import type { QueueNotes } from '../records/notes/queue-notes.ts'
@@ -19,7 +19,10 @@ import type { QueuePump } from './pump/queue-pump.ts'
 import { contentsOf, type LocalStatistics, type QueueContents } from './pump/queue-statistics.ts'
 
 /** The figures of a queue that this node leads, which a dormant queue reports too. They are valid in the current turn. */
-export type ObservedQueue = Omit<LeaderQueue, 'prepareHandOver' | 'mover' | 'peek' | 'forgetLost' | 'endRetryDelays'>
+export type ObservedQueue = Omit<
+  LeaderQueue,
+  'prepareHandOver' | 'mover' | 'peek' | 'forgetLost' | 'endRetryDelays' | 'waitingRange' | 'purgeRange'
+>
 
 type OperatedQueue = Parameters<typeof forgetLost>[0] & {
   readonly uid: QueueUid
@@ -34,6 +37,7 @@ type OperatedQueue = Parameters<typeof forgetLost>[0] & {
   readonly handle: { readonly mover: MessageMover }
   numbers(): LocalStatistics
   peek(): MessagePeek
+  purge(done: (result: Result<number, QueueError>) => void, range: MessageRange): void
   prepareHandOver(ready: () => void): void
 }
 
@@ -125,6 +129,18 @@ export class LeaderQueue {
   /** Deletes those records, and returns the number of messages that they listed. */
   forgetLost(): number {
     return forgetLost(this.#queue)
+  }
+
+  /** The messages that a purge would drop now. */
+  waitingRange(): MessageRange {
+    const { stored, readyCount, delayed, lastIndex } = this.#queue.machine
+    const [first = lastIndex + 1] = stored.waitingFrom(0, 1)
+    return { first, last: lastIndex, count: readyCount + delayed.size }
+  }
+
+  /** Drops the messages of the range that are still ready or delayed, and reports their number. */
+  purgeRange(range: MessageRange, done: (result: Result<number, QueueError>) => void): void {
+    this.#queue.purge(done, range)
   }
 
   /** Makes all messages ready that wait for a retry, and returns their number. */

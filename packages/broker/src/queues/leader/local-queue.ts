@@ -47,6 +47,7 @@ import type {
   ConsumerHandle,
   DeleteOptions,
   LocalRequest,
+  MessageRange,
   QueueError,
   QueueStatistics,
 } from '../../queue-operations.ts'
@@ -437,11 +438,11 @@ export class LocalQueue {
     this.consumerRegistry.takeBack(indexes, outcome)
   }
 
-  purge(done: (result: Result<number, QueueError>) => void): void {
+  purge(done: (result: Result<number, QueueError>) => void, range?: MessageRange): void {
     this.pump.afterDeliveries(() => {
-      this.admission.purged()
+      this.admission.purged(range?.last)
       if (this.#closedWith !== undefined) return done(fail(this.#closedWith))
-      this.pump.sliced.purge((count) => done(this.#closedWith === undefined ? ok(count) : fail(this.#closedWith)))
+      this.pump.sliced.purge(range, (count) => done(this.#closedWith ? fail(this.#closedWith) : ok(count)))
       this.pump.scheduleFlush()
     })
   }

@@ -84,6 +84,8 @@ export class QueueLedger {
   /** Members of the sync set that have kept their memory since they joined it. */
   readonly intact = new Map<NodeId, number>()
   isDeleted = false
+  /** The highest index that the queue had when an operator counted its messages, to purge only those. */
+  countedIndex = 0
   /** The number of purges in progress. */
   purges = 0
   /** Messages published before this time may have been purged. */

@@ -119,6 +119,66 @@ test.for([{}, { 'x-max-priority': 5 }, { 'x-message-group-key': 'key' }])(
   },
 )
 
+const ORDERS = [{}, { 'x-max-priority': 5 }, { 'x-message-group-key': 'key' }, { 'x-queue-type': 'quorum' }]
+
+test.for(ORDERS)('a purge of a range spares later messages and those that were unacknowledged: %j', async (table) => {
+  const cluster = await QueueCluster.open('a')
+  const uid = await cluster.declare('q', 'a', { arguments: table })
+  const queue = cluster.handle('a', uid)
+  for (const text of ['held', 'old1', 'old2']) cluster.publish('a', [queue], text)
+  await cluster.quiet()
+  const held = await cluster.take(queue)
+  const { operator } = cluster.node('a').directory.localQueue(uid)
+  const range = operator.waitingRange()
+  expect(range.count).toBe(2)
+
+  queue.settle(held.index, 'requeue')
+  cluster.publish('a', [queue], 'new', { properties: { priority: 5 } })
+  await cluster.quiet()
+  const purged = new Promise((resolve) => operator.purgeRange(range, resolve))
+  const sink = new TestSink()
+  consume(queue, sink)
+  await cluster.quiet()
+  expect(await purged).toEqual({ ok: true, value: 2 })
+  expect(sink.seen.toSorted()).toEqual(['held*', 'new'])
+})
+
+test('a purge of a range drops its delayed messages, but no later ones', async () => {
+  const cluster = await QueueCluster.open('a')
+  const uid = await cluster.declare('q', 'a', {
+    arguments: { 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 60_000 },
+  })
+  const queue = cluster.handle('a', uid)
+  const publishAndRequeue = async (text) => {
+    cluster.publish('a', [queue], text)
+    await cluster.quiet()
+    queue.settle((await cluster.take(queue)).index, 'requeue')
+  }
+  await publishAndRequeue('old')
+  const { operator } = cluster.node('a').directory.localQueue(uid)
+  const range = operator.waitingRange()
+  await publishAndRequeue('new')
+  expect(operator.numbers().messagesDelayed).toBe(2)
+
+  operator.purgeRange(range, () => {})
+  operator.endRetryDelays()
+  const sink = new TestSink()
+  consume(queue, sink)
+  await cluster.quiet()
+  expect(sink.seen).toEqual(['new*'])
+})
+
+test('a purge of a range works in slices, and ends at its count', async () => {
+  const { cluster, uid, count, node } = await withBacklog({})
+  const { operator } = node.directory.localQueue(uid)
+  const answers = []
+  operator.purgeRange({ ...operator.waitingRange(), count: count - 3 }, (result) => answers.push(result))
+  expect(node.messageLog.liveMessages).toBe(count - RETURNED_MAX)
+  await cluster.quiet()
+  expect(answers).toEqual([{ ok: true, value: count - 3 }])
+  expect(node.messageLog.liveMessages).toBe(3)
+})
+
 test('a queue that is deleted while it is purged says so, and lets go of the rest a part in each turn', async () => {
   const { cluster, uid, queue, node } = await withBacklog()
   const answers: unknown[] = []

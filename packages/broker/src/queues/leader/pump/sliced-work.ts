@@ -7,6 +7,7 @@
 
 import type { Clock, LogIndex } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
+import type { MessageRange } from '../../../queue-operations.ts'
 import { DROPPED_MAX } from '../../../turn.ts'
 
 /** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
@@ -25,7 +26,7 @@ interface Job {
 
 type SlicedMachine = Pick<
   QueueMachine<ConsumerRequest<CreditSource>>,
-  'isBlocked' | 'isInterrupted' | 'isOverfull' | 'lastIndex' | 'nextDeadlineMs' | 'pump' | 'purge'
+  'isBlocked' | 'isInterrupted' | 'isOverfull' | 'lastIndex' | 'nextDeadlineMs' | 'pump' | 'purge' | 'purgeBetween'
 >
 
 export class SlicedWork {
@@ -73,17 +74,26 @@ export class SlicedWork {
   }
 
   /**
-   * Drops the messages that wait now, but no later ones. `done` receives their number, even if the queue closes first.
+   * Drops the messages of the range, or without one those that wait now, but no later ones. `done` receives their
+   * number, even if the queue closes first.
    */
-  purge(done: (count: number) => void): void {
-    const last = this.#machine.lastIndex
+  purge(range: MessageRange | undefined, done: (count: number) => void): void {
+    const { lastIndex } = this.#machine
+    let from = range?.first ?? 0
     let count = 0
+    const dropSlice = (max: number): number => {
+      if (range === undefined) return this.#machine.purge(lastIndex, max)
+      const indexes = this.#machine.purgeBetween(from, range.last, Math.min(max, range.count - count))
+      from = (indexes.at(-1) ?? range.last) + 1
+      return indexes.length
+    }
     const work = (max: number): number => {
-      const dropped = this.#machine.purge(last, max)
+      const dropped = dropSlice(max)
       count += dropped
       return dropped
     }
-    this.#jobs.push({ cost: 1, work })
+    // Taking a message by its index costs about as much as requeueing it.
+    this.#jobs.push({ cost: range === undefined ? 1 : RETURN_COST, work })
     this.step()
     this.whenDone(() => done(count))
   }

@@ -92,7 +92,7 @@ export class Endings {
     const entry = this.#ledger.entry(local.uid, copy)
     const isLeading = local.epoch === queue.record.epoch && !queue.isDeleted
     if (isLeading) this.#checkOnce(queue, entry, index, ending)
-    this.#checkReason(queue, local, entry, ending)
+    this.#checkReason(queue, local, entry, index, ending)
     entry.mayBeGone = true
     queue.owed.delete(copy)
     const life = `${node.id}#${node.incarnation}`
@@ -133,7 +133,7 @@ export class Endings {
     }
   }
 
-  #checkReason(queue: QueueLedger, local: PumpedQueue, entry: Entry, ending: Ending): void {
+  #checkReason(queue: QueueLedger, local: PumpedQueue, entry: Entry, index: LogIndex, ending: Ending): void {
     const { nowMs } = this.#world
     const isRight = ((): boolean => {
       switch (ending) {
@@ -148,7 +148,7 @@ export class Endings {
         case 'deliveryLimit':
           return queue.hasHadDeliveryLimit
         case 'purged':
-          return queue.purges > 0 || nowMs <= queue.purgedUntilMs
+          return queue.purges > 0 || nowMs <= queue.purgedUntilMs || index <= queue.countedIndex
         case 'deleted':
           return true
         case 'damaged':
