@@ -194,7 +194,7 @@ test('ctl deletes only the first message that matches, and refuses a selection t
   const node = cluster.node(2)
   expect((await node.ctl('move_messages', 'picked', '--delete', '--contains', '')).exitCode).toBe(65)
   const forecast = await node.mustCtl('move_messages', 'picked', '--delete', '--dry-run', '--formatter', 'json')
-  expect(JSON.parse(forecast)).toMatchObject({ deleted: 12 })
+  expect(JSON.parse(forecast)).toMatchObject({ totals: { lost: 12 } })
   const { exitCode, stdout } = await node.ctl(
     ...'move_messages picked --delete --contains m1 --first 2 --wait --formatter json'.split(' '),
   )

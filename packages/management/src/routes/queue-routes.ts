@@ -122,7 +122,7 @@ export const QUEUE_ROUTES: Resources = {
     GET: listEndpoint(listBindings, queueBindings, { summary: 'List the bindings of a queue', withoutVhost: 'runs' }),
   },
   '/queues/:vhost/:name/contents': {
-    DELETE: adapterEndpoint(purgeQueue, purgeAsUser),
+    DELETE: adapterEndpoint(purgeQueue, purgeAsUser, { hasDryRun: true }),
   },
   '/queues/:vhost/:name/actions': {
     POST: actionEndpoint(syncMirrors, syncInput, { body: ACTION_BODY, status: [204] }),
@@ -313,9 +313,11 @@ async function deleteAsUser(call: Call): Promise<Reply> {
   return NO_CONTENT
 }
 
+/** A plain request has the errors of AMQP, as in RabbitMQ. A session cannot stop at a confirmed position. */
 async function purgeAsUser(call: Call): Promise<Reply> {
   const { name } = queueOf(call)
-  await requestAsUser(call, {}, (channel, done) => channel.purgeQueue(name, done))
+  if (call.intent.kind !== 'run') await perform(call, purgeQueue, {})
+  else await requestAsUser(call, {}, (channel, done) => channel.purgeQueue(name, done))
   return NO_CONTENT
 }
 

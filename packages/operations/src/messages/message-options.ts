@@ -38,11 +38,10 @@ export const JOB_OPTIONS = [
   ROUTING_KEY,
   HEADER,
   { flags: '--rate <rate>', text: 'maximum number of messages per second', isNumber: true },
-  { flags: '--dry-run', text: 'counts the messages by destination and changes nothing' },
   { flags: '--wait', text: 'shows progress until the job ends; exits with 69 if a selected message remains' },
 ] as const
 export const JOB_USAGE =
-  '[--all] [--first <count>] [--indexes <indexes>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [--rate <rate>] [--dry-run] [--wait]'
+  '[--all] [--first <count>] [--indexes <indexes>] [--contains <text>] [--routing-key <key>] [--header <name=value>] [--rate <rate>] [--wait]'
 
 /** `name=value`, or a name alone. */
 export function headerFilter(text: string): { readonly [name: string]: string } {

@@ -38,7 +38,10 @@ const TO = withShorthand(
 const JOB_BODY = z.strictObject({
   select: SELECT,
   rate: z.number().positive().nullish().describe('The maximum number of messages per second'),
-  dry_run: z.boolean().optional().describe('Only count the messages'),
+  dry_run: z
+    .boolean()
+    .optional()
+    .describe('Only count the messages. The same request below /api/dry-run also reports losses'),
 })
 const RESTORE_BODY = JOB_BODY.extend({ select: SELECT.default({ all: true }) })
 const MOVE_BODY = JOB_BODY.extend({

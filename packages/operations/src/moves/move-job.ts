@@ -38,7 +38,7 @@ import { matchesFilter, stringsIn } from '../messages/message-view.ts'
 import { TimedSlices } from '../node/activity.ts'
 import type { Job, JobFacts, JobState, MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
 import type { AppControl } from '../node/node-control.ts'
-import type { MoveForecast, MoveOrder } from './move-order.ts'
+import type { MoveOrder } from './move-order.ts'
 
 const INDEXES_AT_ONCE = 256
 /** The polling interval while the job waits for its rate limit or for the destination. */
@@ -49,8 +49,6 @@ const PAUSE_MS = 20
  */
 const REFUSED_MAX = 20
 const NAMED_QUEUES_MAX = 10
-/** The time limit of a dry run. */
-const FORECAST_MS = 1_000
 
 export class MoveJob implements Job {
   readonly #app: AppControl
@@ -153,17 +151,17 @@ export class MoveJob implements Job {
   }
 
   #canContinue(mover: MessageMover): boolean {
-    const { rate, select } = this.#order
+    const { rate } = this.#order
     const moved = this.#done + this.#inFlight
     if (rate !== undefined && moved >= ((performance.now() - this.#pacedFromMs) / 1000) * rate) return false
-    if (select.kind === 'first' && moved >= select.count) return this.#inFlight === 0 // Moves in flight may still fail.
+    if (moved >= countMaxOf(this.#order)) return this.#inFlight === 0 // Moves in flight may still fail.
     return mover.hasCapacity()
   }
 
   #isOver(): boolean {
-    const { select, to } = this.#order
+    const { to } = this.#order
     if (to.kind === 'queue' && [...this.#refusals.keys()].some((uid) => this.#isBlocked(uid))) return true
-    return this.#isStopping || !this.#isLed() || (select.kind === 'first' && this.#done >= select.count)
+    return this.#isStopping || !this.#isLed() || this.#done >= countMaxOf(this.#order)
   }
 
   #move(mover: MessageMover, index: LogIndex): void {
@@ -214,7 +212,12 @@ export class MoveJob implements Job {
   }
 }
 
-function planOf(
+/** The most messages that the order may take. */
+export function countMaxOf({ select, range }: MoveOrder): number {
+  return Math.min(select.kind === 'first' ? select.count : Infinity, range?.count ?? Infinity)
+}
+
+export function planOf(
   metadata: Metadata,
   selectors: TargetSelectors,
   record: QueueRecord,
@@ -231,66 +234,28 @@ function planOf(
 }
 
 /**
- * Ascends to the message that was last at the start, so that a message that returns to the queue is not moved again.
+ * Ascends to the message that was last at the start, so that a message that returns to the queue is not moved again. An
+ * order with a confirmed range selects nothing outside it.
  */
-async function* selectedIndexes(app: AppControl, record: QueueRecord, { select }: MoveOrder): AsyncGenerator<LogIndex> {
+export async function* selectedIndexes(
+  app: AppControl,
+  record: QueueRecord,
+  { select, range }: MoveOrder,
+): AsyncGenerator<LogIndex> {
   const peek = (): MessagePeek | undefined => app.messages(record.uid)
+  const { first, last: lastConfirmed } = range ?? { first: 0, last: Number.POSITIVE_INFINITY }
   if (select.kind === 'indexes') {
-    for (const index of select.indexes) yield index as LogIndex // Only looked up.
+    for (const index of select.indexes) if (index >= first && index <= lastConfirmed) yield index as LogIndex // Only looked up.
     return
   }
-  const [last = 0] = peek()?.near(Number.POSITIVE_INFINITY, true, 1) ?? []
-  for (let from = 0; from <= last; ) {
+  const [last = 0] = peek()?.near(lastConfirmed, true, 1) ?? []
+  for (let from = first; from <= last; ) {
     const indexes = peek()?.near(from, false, INDEXES_AT_ONCE) ?? []
     for (const index of indexes) {
       if (index > last) return
       yield index
     }
     from = (indexes.at(-1) ?? last) + 1
-  }
-}
-
-/** Counts the selected messages by destination, for at most `FORECAST_MS`. */
-export async function forecastMove(app: AppControl, record: QueueRecord, order: MoveOrder): Promise<MoveForecast> {
-  const endMs = performance.now() + FORECAST_MS
-  const slices = new TimedSlices()
-  const targets = new Map<string, number>()
-  const skipped: { [reason in MoveObstacle]?: number } = { no_origin: 0, gone: 0, unroutable: 0, refused: 0 }
-  const selectors = new TargetSelectors()
-  let deleted = 0
-  let [scanned, planned, isEnd] = [0, 0, true]
-  for await (const index of selectedIndexes(app, record, order)) {
-    const isEnough = order.select.kind === 'first' && planned >= order.select.count
-    if (isEnough) break
-    if (performance.now() > endMs) {
-      isEnd = false
-      break
-    }
-    const plan = await new Promise<MovePlan | MoveObstacle | undefined>((resolve) => {
-      const peek = app.messages(record.uid)
-      if (peek === undefined) resolve(undefined)
-      peek?.read(index, (message) => {
-        const isHere = message?.state === 'ready' || message?.state === 'delayed'
-        const isReady = message !== undefined && (order.isCopy || isHere)
-        const planned = isReady ? planOf(app.metadata, selectors, record, order, message) : undefined
-        resolve(planned === 'not_matched' ? undefined : planned)
-      })
-    })
-    scanned += 1
-    if (typeof plan === 'string') skipped[plan] = (skipped[plan] ?? 0) + 1
-    else if (plan !== undefined) {
-      planned += 1
-      if (plan.target === 'nowhere') deleted += 1
-      for (const { name } of plan.queues) targets.set(name, (targets.get(name) ?? 0) + 1)
-    }
-    if (slices.isUsedUp) await slices.next()
-  }
-  return {
-    targets: Array.from(targets, ([queue, messages]) => ({ queue, messages })),
-    ...(order.to.kind === 'nowhere' ? { deleted } : {}),
-    skipped,
-    scanned,
-    end: isEnd,
   }
 }
 

@@ -4,8 +4,9 @@ import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } fro
 import { isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord, roleOf } from '@warren/model'
 import { z } from 'zod'
 import { JOB_OPTIONS, JOB_USAGE } from '../messages/message-options.ts'
-import type { JobFacts, MoveDestination, SkipReason } from '../node/jobs.ts'
+import type { JobFacts, MoveDestination } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
+import { confirmedRange } from '../queues/counted-range.ts'
 import {
   type ActionContext,
   defineAction,
@@ -17,10 +18,20 @@ import {
   seesVhost,
   unavailable,
 } from '../registry/action.ts'
+import type { FoundEffects } from '../registry/effects.ts'
 import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { MOVE_FORM } from './move-bodies.ts'
-import { forecastMove, MoveJob } from './move-job.ts'
-import { MOVE_INPUT, MOVE_ORDER, type MoveForecast, type MoveOrder, type MoveSelection } from './move-order.ts'
+import { moveEffects } from './move-effects.ts'
+import { countMaxOf, MoveJob } from './move-job.ts'
+import {
+  MOVE_INPUT,
+  MOVE_ORDER,
+  type MoveForecast,
+  type MoveOrder,
+  type MoveSelection,
+  SKIP_REASON_TEXTS,
+} from './move-order.ts'
+import { forecastMove } from './move-scan.ts'
 
 type Started =
   | { readonly refused: keyof typeof LEADER_REFUSALS }
@@ -49,19 +60,12 @@ export const moveMessages = defineQueueAction({
     resources: ({ to }) => toPublishTo(to),
     text: 'read the queue and publish to the destination',
   },
+  dryRun: dryRunOfMove,
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
-    // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
-    if (context.user?.principal.permissions !== undefined && dependsOnMessage(context.app.metadata, queue, input.to)) {
-      const text = 'a user of an authentication backend cannot move to the origin or a topic exchange: name a queue'
-      return refusal('rejected', text)
-    }
-    if (isStream(queue)) return refusal('rejected', 'messages cannot be moved, copied or deleted from a stream')
-    if (!roleOf(queue.name).isReadable) return refusal('rejected', 'commit or roll back the transactions instead')
-    const problem = destinationProblem(context.app.metadata, queue, input)
-    if (problem !== undefined) return problem
-    const user = context.user?.principal
-    const order = { ...input, user: user?.name, isLimited: user !== undefined && user.permissions === undefined }
-    const started = await runOnQueue(context, startMove, queue, order)
+    const order = orderOf(context, input, queue)
+    if (!order.ok) return order
+    const action = order.value.range === undefined ? startMove : startConfirmedMove
+    const started = await runOnQueue(context, action, queue, order.value)
     if (!started.ok) return started
     if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
@@ -116,6 +120,35 @@ export const startMove = defineQueueAction({
 /** A node of 0.7.0 sends a `first` selection with a filter under this name. */
 export const startFilteredMove = { ...startMove, name: 'moveFirstMatching' }
 
+/** A leader of 0.7.0 would ignore the range. The separate name makes it refuse the order. */
+export const startConfirmedMove = { ...startMove, name: 'moveRange' }
+
+export async function dryRunOfMove(
+  context: ActionContext,
+  input: z.output<typeof MOVE_INPUT>,
+  queue: QueueRecord,
+): Promise<Outcome<FoundEffects>> {
+  const order = orderOf(context, input, queue)
+  return order.ok ? moveEffects(context, queue, order.value) : order
+}
+
+function orderOf(context: ActionContext, input: z.output<typeof MOVE_INPUT>, queue: QueueRecord): Outcome<MoveOrder> {
+  const user = context.user?.principal
+  // The job runs on the queue's leader, which cannot ask an authentication backend about this user.
+  if (user?.permissions !== undefined && dependsOnMessage(context.app.metadata, queue, input.to)) {
+    const text = 'a user of an authentication backend cannot move to the origin or a topic exchange: name a queue'
+    return refusal('rejected', text)
+  }
+  if (isStream(queue)) return refusal('rejected', 'messages cannot be moved, copied or deleted from a stream')
+  if (!roleOf(queue.name).isReadable) return refusal('rejected', 'commit or roll back the transactions instead')
+  const problem = destinationProblem(context.app.metadata, queue, input)
+  if (problem !== undefined) return problem
+  const range = confirmedRange(context, queue)
+  if (!range.ok) return range
+  const isLimited = user !== undefined && user.permissions === undefined
+  return ok({ ...input, user: user?.name, isLimited, range: range.value })
+}
+
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
 export function toPublishTo(to: MoveDestination): readonly RequiredAccess[] {
   if (to.kind === 'nowhere') return []
@@ -163,12 +196,7 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
   if (!app.jobs.hasCapacity) return { refused: 'tooManyJobs' }
   const { select } = order
   const { messagesReady = 0 } = app.ledQueue(record.uid)?.numbers ?? {}
-  const total =
-    select.kind === 'indexes'
-      ? select.indexes.length
-      : select.kind === 'first'
-        ? Math.min(select.count, messagesReady)
-        : messagesReady
+  const total = Math.min(select.kind === 'indexes' ? select.indexes.length : messagesReady, countMaxOf(order))
   const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node.name), total })
   app.jobs.add(job)
   void job.run() // Never rejects.
@@ -201,18 +229,6 @@ export async function findJob(place: Place, id: string): Promise<JobFacts | unde
 
 function nodeOfJob(place: Place, id: string): NodeId | undefined {
   return runningNodeNamed(place, id.slice(id.indexOf('.') + 1))
-}
-
-/** Messages that do not match the filter were never selected, so they are no shortfall. */
-const SKIP_REASON_TEXTS: Readonly<Record<Exclude<SkipReason, 'not_matched'>, string>> = {
-  no_origin: 'never dead-lettered, so the original queue is unknown',
-  gone: 'the destination queue no longer exists',
-  unroutable: 'not routed to any queue',
-  refused: 'no write permission on the destination',
-  invalid_deliver_at: 'the delayed-message exchange cannot read the x-deliver-at header',
-  excluded: 'excluded by the selector of the destination queue',
-  unacked: 'delivered to a consumer and not yet acknowledged',
-  not_found: 'not in the queue',
 }
 
 /** One line per problem; empty if the job handled every selected message. */

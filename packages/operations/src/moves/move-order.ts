@@ -3,7 +3,8 @@
 import { fail, ok, type Result } from '@warren/kernel'
 import { z } from 'zod'
 import { MESSAGE_FILTER, type MessageFilter } from '../messages/message-view.ts'
-import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
+import type { MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
+import { MESSAGE_RANGE } from '../queues/counted-range.ts'
 import { exchangeName } from '../registry/fields.ts'
 
 const SELECTION = z.discriminatedUnion('kind', [
@@ -21,15 +22,22 @@ const DESTINATION = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['origin', 'nowhere']) }),
 ]) as z.ZodType<MoveDestination, MoveDestination>
 
-/** `rate` is in messages per second. A dry run only reports where the messages would go. */
+/** `rate` is in messages per second. With `isDryRun`, the result is a `MoveForecast`. */
 export const JOB_INPUT = z.object({ select: SELECTION, rate: z.number().optional(), isDryRun: z.boolean() })
 export const MOVE_INPUT = JOB_INPUT.extend({ to: DESTINATION, isCopy: z.boolean() })
 
-/** ctl has no `user`. With `isLimited`, the permissions of the user apply to the destination of each message. */
-export const MOVE_ORDER = MOVE_INPUT.extend({ user: z.string().optional(), isLimited: z.boolean() })
+/**
+ * ctl has no `user`. With `isLimited`, the permissions of the user apply to the destination of each message. `range`
+ * limits the selection to the messages that a confirmed dry run has counted.
+ */
+export const MOVE_ORDER = MOVE_INPUT.extend({
+  user: z.string().optional(),
+  isLimited: z.boolean(),
+  range: MESSAGE_RANGE.optional(),
+})
 export type MoveOrder = z.output<typeof MOVE_ORDER>
 
-/** The result of a dry run. */
+/** The result of a request with `dry_run` in its body. Unlike `Effects`, it ignores the limits of the targets. */
 export type MoveForecast = {
   readonly targets: readonly { readonly queue: string; readonly messages: number }[]
   /** The messages that would be deleted. */
@@ -39,6 +47,18 @@ export type MoveForecast = {
   readonly scanned: number
   /** False if the time limit ended the scan. */
   readonly end: boolean
+}
+
+/** Messages that do not match the filter were never selected, so they are no shortfall. */
+export const SKIP_REASON_TEXTS: Readonly<Record<Exclude<SkipReason, 'not_matched'>, string>> = {
+  no_origin: 'never dead-lettered, so the original queue is unknown',
+  gone: 'the destination queue no longer exists',
+  unroutable: 'not routed to any queue',
+  refused: 'no write permission on the destination',
+  invalid_deliver_at: 'the delayed-message exchange cannot read the x-deliver-at header',
+  excluded: 'excluded by the selector of the destination queue',
+  unacked: 'delivered to a consumer and not yet acknowledged',
+  not_found: 'not in the queue',
 }
 
 export interface SelectionCriteria {

@@ -13,7 +13,8 @@ import {
   user,
 } from '../../test-support/defined-node.ts'
 import { plainMessages, ScriptedQueue, stopClocks } from '../../test-support/scripted-messages.ts'
-import { forecastMove, MoveJob } from './move-job.ts'
+import { MoveJob } from './move-job.ts'
+import { forecastMove } from './move-scan.ts'
 
 const ORIGIN = { kind: 'origin' }
 const AS_ANN = { user: 'ann', isLimited: true }

@@ -21,8 +21,8 @@ import { defineAction, defineQueueAction, type Outcome, refusal } from '../regis
 import { VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { JOB_FORM, RESTORE_FORM } from './move-bodies.ts'
-import { moveMessages, toPublishTo } from './move-messages.ts'
-import { JOB_INPUT } from './move-order.ts'
+import { dryRunOfMove, moveMessages, toPublishTo } from './move-messages.ts'
+import { JOB_INPUT, type MOVE_INPUT } from './move-order.ts'
 
 type RetainedRow = {
   readonly vhost: string
@@ -67,6 +67,26 @@ function originOf(name: string): MoveDestination {
   return served?.kind === 'exchange' ? { kind: 'exchange', name: served.name } : { kind: 'queue', name }
 }
 
+type JobInput = z.output<typeof JOB_INPUT>
+
+function restoring(input: JobInput, { name }: QueueRecord): z.output<typeof MOVE_INPUT> {
+  return { ...input, to: originOf(name), isCopy: false }
+}
+
+function cancelling(input: JobInput): z.output<typeof MOVE_INPUT> {
+  return { ...input, to: { kind: 'nowhere' }, isCopy: false }
+}
+
+/** Calls `act` with the internal queue that has the retained dropped messages of a queue. */
+async function withRetained<Value>(
+  { app }: Place,
+  { vhost, name }: QueueRecord,
+  act: (retained: QueueRecord) => Promise<Outcome<Value>>,
+): Promise<Outcome<Value>> {
+  const retained = app.metadata.queue(vhost, droppedQueueName(name))
+  return retained === undefined ? refusal('missing', `queue '${name}' has no retained dropped messages`) : act(retained)
+}
+
 export const restoreDropped = defineQueueAction({
   name: 'restoreDropped',
   summary: 'Restore retained dropped messages to their queue',
@@ -78,11 +98,10 @@ export const restoreDropped = defineQueueAction({
     resources: (_input, _metadata, { name }) => toPublishTo(originOf(name)),
     text: 'read and publish to the queue',
   },
-  run(context, input, { vhost, name }) {
-    const retained = context.app.metadata.queue(vhost, droppedQueueName(name))
-    if (retained === undefined) return refusal('missing', `queue '${name}' has no retained dropped messages`)
-    return runOnQueue(context, moveMessages, retained, { ...input, to: originOf(name), isCopy: false })
-  },
+  dryRun: (context, input, queue) =>
+    withRetained(context, queue, (retained) => dryRunOfMove(context, restoring(input, queue), retained)),
+  run: (context, input, queue) =>
+    withRetained(context, queue, (retained) => runOnQueue(context, moveMessages, retained, restoring(input, queue))),
   route: { at: 'POST /queues/:vhost/:name/dropped/restore', section: 'Messages', body: RESTORE_FORM, responds: 'json' },
   commands: [
     {
@@ -200,8 +219,8 @@ export const cancelScheduled = defineQueueAction({
   changesMessages: true,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: scheduleQueue,
-  run: (context, input, queue) =>
-    runOnQueue(context, moveMessages, queue, { ...input, to: { kind: 'nowhere' }, isCopy: false }),
+  dryRun: (context, input, queue) => dryRunOfMove(context, cancelling(input), queue),
+  run: (context, input, queue) => runOnQueue(context, moveMessages, queue, cancelling(input)),
   route: { at: 'POST /exchanges/:vhost/:name/scheduled/cancel', section: 'Messages', body: JOB_FORM, responds: 'json' },
   commands: [
     {

@@ -3,15 +3,22 @@ import type { QueueError } from '@warren/broker'
 import { assertNever } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
-import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { type ActionContext, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { confirmedRange } from './counted-range.ts'
+import { purgeCounted, purgeEffects } from './purge-effects.ts'
 
 export const purgeQueue = defineQueueAction({
   name: 'purgeQueue',
   summary: 'Purge a queue',
   changesMessages: true,
   permission: { tag: 'management', queue: 'read' },
-  async run({ app }, _input, queue) {
-    if (!roleOf(queue.name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')
+  dryRun: (context, _input, queue) =>
+    purgeRefusal(context, queue) ?? purgeEffects(context, queue, 'the queue is purged'),
+  async run(context, _input, queue) {
+    const { app } = context
+    const range = purgeRefusal(context, queue) ?? confirmedRange(context, queue)
+    if (!range.ok) return range
+    if (range.value !== undefined) return purgeCounted(context, queue, range.value)
     const outcome = await app.purgeQueue(queue)
     return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
   },
@@ -25,6 +32,13 @@ export const purgeQueue = defineQueueAction({
     },
   ],
 })
+
+function purgeRefusal({ user }: ActionContext, { name, exclusiveOwner }: QueueRecord): Outcome<never> | undefined {
+  if (!roleOf(name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')
+  // As in RabbitMQ, only ctl may purge the exclusive queue of a connection.
+  const isLocked = user !== undefined && exclusiveOwner !== undefined
+  return isLocked ? refusal('rejected', 'An exclusive queue can only be purged by its own connection') : undefined
+}
 
 export function queueRefusal(app: AppControl, { leader, name, vhost }: QueueRecord, error: QueueError): Outcome<never> {
   switch (error.kind) {

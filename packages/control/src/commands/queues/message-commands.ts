@@ -105,7 +105,7 @@ function jobOptions(request: ControlRequest, withoutSelection: 'all' | 'refuse')
   })
   if (!select.ok) throw new CommandRefusal(badArgument(select.error))
   const rate = numberOption(request, 'rate') || undefined
-  return { select: select.value, isDryRun: flagOption(request, 'dry-run'), rate }
+  return { select: select.value, isDryRun: false, rate }
 }
 
 function filterOf(request: ControlRequest): MessageFilter | undefined {

@@ -1,0 +1,44 @@
+/**
+ * The position that a dry run reports for the messages that it has counted. A confirmed purge or move acts only on that
+ * range of the queue, however many messages have arrived since.
+ */
+import type { MessageRange } from '@warren/broker'
+import { ok } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
+import { z } from 'zod'
+import { type ActionContext, type Outcome, refusal } from '../registry/action.ts'
+import { type FoundEffects, type QueuePosition, queueObject } from '../registry/effects.ts'
+import { objectText } from '../registry/effects-report.ts'
+
+const NUMBER = z.int().nonnegative()
+export const MESSAGE_RANGE = z.object({ first: NUMBER, last: NUMBER, count: NUMBER })
+
+export const EMPTY_RANGE: MessageRange = { first: 1, last: 0, count: 0 }
+
+export function positionOf({ uid }: QueueRecord, { first, last, count }: MessageRange): QueuePosition {
+  return { uid, position: `${first}.${last}.${count}` }
+}
+
+/** Undefined for a request without a confirmation, and if the confirmed dry run could not count this queue. */
+export function confirmedRange({ confirmed }: ActionContext, { uid }: QueueRecord): Outcome<MessageRange | undefined> {
+  const position = confirmed?.positionOf(uid)
+  if (position === undefined) return ok(undefined)
+  const [first, last, count] = position.split('.').map(Number)
+  const range = MESSAGE_RANGE.safeParse({ first, last, count })
+  return range.success ? ok(range.data) : refusal('invalid', 'the confirmation is not one that a dry run has returned')
+}
+
+/** A leader of 0.7.0 refuses to count. It also refuses a request with a range, so it never ignores one. */
+export function uncounted(queue: QueueRecord): FoundEffects {
+  const object = queueObject(queue)
+  const cause = 'its leader is not responding or runs an older version'
+  return { unknown: [{ object, text: `the number of affected messages in ${objectText(object)}, because ${cause}` }] }
+}
+
+export function messagesText(count: number): string {
+  return `${count.toLocaleString('en-US')} ${count === 1 ? 'message' : 'messages'}`
+}
+
+export function unackedNotes(count: number): readonly string[] {
+  return count === 0 ? [] : [`${messagesText(count).replace(' ', ' unacknowledged ')} will stay in the queue.`]
+}
