@@ -102,6 +102,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser, by keys alone', () =
     await keys.press(link('Move 1 selected'))
     await keys.type(form.getByLabel('Destination name'), 'aside')
     await keys.press(form.getByRole('button', { name: 'Move messages' }))
+    await keys.press(page.getByRole('dialog').getByRole('button', { name: 'Move messages' }))
     await form.getByText('done', { exact: true }).waitFor()
     await page.keyboard.press('Escape')
     await form.waitFor({ state: 'hidden' })

@@ -11,11 +11,6 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(3)
   const row = (text: string) =>
     tour.page.getByRole('table', { name: 'Messages' }).getByRole('row').filter({ hasText: text })
-  const agree = async (name: string, button: string): Promise<void> => {
-    const question = tour.page.getByRole('dialog')
-    await question.getByRole('textbox').fill(name)
-    await question.getByRole('button', { name: button }).click()
-  }
 
   test('delayed messages are listed with their times, and are sent now or cancelled', async () => {
     const { page, form } = tour
@@ -45,17 +40,18 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('delayed')
     for (const text of ['by delay', 'by time']) await row(text).getByRole('checkbox').check()
     await page.getByRole('link', { name: 'Send 2 selected' }).click()
-    await form.getByText(`2 to ${queue}`).waitFor()
+    await form.getByText(`Queue '${queue}' will receive 2 messages.`).waitFor()
     await tour.inspect('delayed-send')
     await form.getByRole('button', { name: 'Send messages now' }).click()
+    await tour.agree('Send messages now')
     await tour.holds(queue, ['by delay', 'by time'])
     await row('by delay').waitFor({ state: 'detached' })
 
     await row('unwanted').getByRole('checkbox').check()
     await page.getByRole('link', { name: 'Cancel 1 selected' }).click()
-    await form.getByText('1 message will be lost').waitFor()
+    await form.getByText(/^1 message of .* will be lost/).waitFor()
     await form.getByRole('button', { name: 'Cancel messages' }).click()
-    await agree(exchange, 'Cancel messages')
+    await tour.agree('Cancel messages', exchange)
     await tour.holds(`amq.delayed.${exchange}`, ['patient'])
     await tour.holds(queue, ['by delay', 'by time'])
 
@@ -109,9 +105,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('link', { name: 'Dropped (2)' }).click()
     await row('second').getByRole('checkbox').check()
     await page.getByRole('link', { name: 'Restore 1 selected' }).click()
-    await form.getByText(`1 to ${name}`).waitFor()
+    await form.getByText(`Queue '${name}' will receive 1 message.`).waitFor()
     await tour.inspect('restore')
     await form.getByRole('button', { name: 'Restore messages' }).click()
+    await tour.agree('Restore messages')
     await tour.holds(name, ['third', 'second'])
     await row('second').waitFor({ state: 'detached' })
     await tour.inspect('job')
@@ -166,17 +163,20 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('link', { name: 'Move messages' }).click()
     await form.getByLabel('Destination name').fill(other)
     await form.getByLabel('Copy instead of move').check()
-    await form.getByText(`2 to ${other}`).waitFor()
+    await form.getByText(`Queue '${other}' will receive 2 messages.`).waitFor()
     await tour.inspect('move')
     await form.getByRole('button', { name: 'Copy messages' }).click()
     await tour.holds(other, ['bad', '{"id":9007199254740993}'])
 
     await page.getByRole('link', { name: 'Delete messages' }).click()
-    await form.getByText('2 messages will be lost').waitFor()
+    await form.getByText(/^2 messages of .* will be lost/).waitFor()
     await form.getByRole('button', { name: 'Delete messages' }).click()
-    await page.getByRole('dialog').getByText('2 messages will be lost').waitFor()
+    await page
+      .getByRole('dialog')
+      .getByText(/^2 messages of .* will be lost/)
+      .waitFor()
     await tour.inspect('delete-messages')
-    await agree(name, 'Delete messages')
+    await tour.agree('Delete messages', name)
     await tour.holds(name, ['good'])
 
     await tour.open(['queues', '/', name], 'tab=messages&key=&contains=good&form=move')
@@ -197,8 +197,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues', '/', dead], 'tab=messages&form=move')
     await page.getByText(`${name}: expired`).first().waitFor({ state: 'attached' })
     await form.getByLabel('Rate limit').fill('0.001')
-    await form.getByText(`2 to ${name}`).waitFor()
+    await form.getByText(`Queue '${name}' will receive 2 messages.`).waitFor()
     await form.getByRole('button', { name: 'Move messages' }).click()
+    await tour.agree('Move messages')
     await tour.holds(name, ['1'])
     await form.getByRole('button', { name: 'Stop' }).click()
     await form.getByText('stopped').waitFor()

@@ -101,6 +101,13 @@ export class ConsoleTour {
     })
   }
 
+  /** Confirms the open dialog with its button, after typing the text that it asks for, if any. */
+  async agree(button: string, typed?: string): Promise<void> {
+    const dialog = this.page.getByRole('dialog')
+    if (typed !== undefined) await dialog.getByRole('textbox').fill(typed)
+    await dialog.getByRole('button', { name: button }).click()
+  }
+
   /** The arguments of `ctl` that the open form shows, as a shell reads them. */
   async ctlWords(): Promise<readonly string[]> {
     await this.form.getByText('Equivalent commands').click()

@@ -1,28 +1,31 @@
-/** The confirmation dialog for destructive actions. It states what will be lost and in which cluster. */
+/**
+ * The confirmation dialog. It shows the broker's dry run of each request, sends the requests with what was confirmed, and
+ * asks again if the broker refuses one because its effects have grown.
+ */
 
 import { signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { watchPage } from '../state/address-bar.ts'
-import { callApi, reasonOf } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
+import { isGrave } from '../state/effects.ts'
 import { refreshAll } from '../state/live.ts'
 import { visibleText } from '../text/visible-text.ts'
+import { attempted, canRun, checked, effectLines, firstState, type Step, type StepState } from './confirmation-steps.ts'
 import { Name, TextList } from './name.tsx'
 import { Notice } from './notice.tsx'
 
-interface Step {
-  readonly name: string
-  readonly run: () => Promise<unknown>
-}
+/** As many as a browser sends to one host at a time. */
+const CHECKS_AT_ONCE = 6
 
 export interface Confirmation {
   readonly title: string
   /** The object's vhost, if it has one. */
   readonly vhost?: string | undefined
-  /** The consequences of the action. */
-  readonly lines: readonly string[]
-  /** Text that the user must type to confirm. */
+  /** Fixed texts about the action. Anything that depends on the state of the broker comes from a dry run instead. */
+  readonly lines?: readonly string[]
+  /** Text that the user must type to confirm. It is not asked for if a single dry run shows nothing grave. */
   readonly typed?: string | undefined
   readonly button: string
   /** One step per object. */
@@ -35,30 +38,63 @@ export interface Confirmation {
   readonly onDone?: (failed: readonly string[]) => void
 }
 
-const confirmation = signal<Confirmation | undefined>(undefined)
+/** `id` distinguishes two confirmations with the same title. */
+const confirmation = signal<(Confirmation & { readonly id: number }) | undefined>(undefined)
+let lastId = 0
 /** The reason typed into the open dialog. */
 export const reason = signal('')
 
 export function confirmAction(asked: Confirmation): void {
   reason.value = ''
-  confirmation.value = asked
+  lastId += 1
+  confirmation.value = { ...asked, id: lastId }
 }
 
+/** For a route that has no dry run. */
 export function deleteStep(name: string, path: string): Step {
   return { name, run: () => callApi(path, { method: 'DELETE' }) }
 }
 
+export function checkedDeleteStep(name: string, path: string): Step {
+  return { name, request: { method: 'DELETE', path } }
+}
+
 export function ConfirmationDialog(): JSX.Element | null {
-  return confirmation.value === undefined ? null : <Dialog key={confirmation.value.title} {...confirmation.value} />
+  return confirmation.value === undefined ? null : <Dialog key={confirmation.value.id} {...confirmation.value} />
+}
+
+/** Starts the dry runs, of which no more begin once the dialog has closed. */
+function useSteps(steps: readonly Step[]) {
+  const [states, setStates] = useState(() => steps.map(firstState))
+  const update = (next: StepState): void => setStates((all) => all.map((one) => (one.step === next.step ? next : one)))
+  useEffect(() => {
+    const waiting = states.filter(({ status }) => status === 'checking')
+    const checkAll = async (): Promise<void> => {
+      for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) update(await checked(next))
+    }
+    for (let i = 0; i < CHECKS_AT_ONCE; i += 1) void checkAll()
+    return () => void waiting.splice(0)
+  }, [])
+  /** Returns the steps that are not done. */
+  const runAll = async (): Promise<readonly StepState[]> => {
+    const left: StepState[] = []
+    for (const state of states) {
+      const next = canRun(state) ? await attempted(state) : state
+      update(next)
+      if (next.status !== 'done') left.push(next)
+    }
+    return left
+  }
+  return { states, runAll }
 }
 
 function Dialog(confirmed: Confirmation): JSX.Element {
-  const { title, vhost, lines, typed, button, steps, hasReason, onSuccess, onDone } = confirmed
+  const { title, vhost, button, steps, hasReason, onSuccess, onDone } = confirmed
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
-  const [done, setDone] = useState(0)
+  const { states, runAll } = useSteps(steps)
+  const [hasRun, setHasRun] = useState(false)
   const [isBusy, setBusy] = useState(false)
-  const [failures, setFailures] = useState<readonly (readonly [name: string, why: string])[]>([])
   useEffect(() => dialog.current?.showModal(), [])
   const close = (): void => {
     confirmation.value = undefined
@@ -73,23 +109,32 @@ function Dialog(confirmed: Confirmation): JSX.Element {
     event.preventDefault()
     setBusy(true)
     const isSamePage = watchPage()
-    const failed: (readonly [string, string])[] = []
-    for (const [index, step] of steps.entries()) {
-      await step.run().catch((error: unknown) => failed.push([step.name, reasonOf(error)]))
-      setDone(index + 1)
-    }
+    const left = await runAll()
     setBusy(false)
-    setFailures(failed)
+    setHasRun(true)
+    if (left.some(({ status }) => status === 'changed')) setText('')
     if (isSamePage()) {
-      if (failed.length === 0) onSuccess?.()
-      onDone?.(failed.map(([name]) => name))
+      if (left.length === 0) onSuccess?.()
+      onDone?.(left.map(({ step }) => step.name))
     }
     setTimeout(refreshAll) // Deferred, so that a deleted object's page is no longer shown.
-    if (failed.length === 0) close()
+    if (left.length === 0) close()
   }
+
+  const isMany = steps.length > 1
+  const isChecking = states.some(({ status }) => status === 'checking')
+  const isChanged = !isBusy && states.some(({ status }) => status === 'changed')
+  const isFinished = !isBusy && !isChecking && (!states.some(canRun) || (isMany && hasRun && !isChanged))
+  const needsText =
+    isMany || states.some(({ step, effects }) => 'run' in step || (effects !== undefined && isGrave(effects)))
+  const typed = needsText && !isChecking && !isFinished ? confirmed.typed : undefined
+  const typedField = useRef<HTMLInputElement>(null)
+  // The field appears only after the dry run, when the dialog has already placed the focus.
+  useEffect(() => (hasReason === true ? undefined : typedField.current?.focus()), [typed, isChanged])
   // Invisible characters are confirmed by typing their displayed marks.
   const isAgreed = typed === undefined || visibleText(text) === visibleText(typed)
-  const isFinished = !isBusy && done === steps.length && steps.length > 1
+  const lines = isChecking ? [] : [...effectLines(states), ...(confirmed.lines ?? [])]
+  const pending = states.filter(isChecking ? ({ status }) => status === 'checking' : ({ status }) => status === 'ready')
   return (
     <dialog ref={dialog} aria-labelledby="question" onClose={close}>
       <form class="form" onSubmit={(event) => void run(event)}>
@@ -100,7 +145,16 @@ function Dialog(confirmed: Confirmation): JSX.Element {
           in {vhost === undefined ? null : <Where what="vhost" name={vhost} after=" of " />}
           <Where what="cluster" name={clusterName.value} after="" />
         </p>
-        {lines.length === 0 ? null : <TextList lines={lines} look="goes" />}
+        {isChanged ? (
+          <Notice tone="fair" title="The effects have changed since you confirmed them.">
+            {isMany ? 'The objects below were not changed.' : 'Nothing was changed.'} Check the effects and confirm
+            again.
+          </Notice>
+        ) : null}
+        <div aria-live="polite">
+          {isChecking ? <p class="loading">Checking the effects …</p> : null}
+          {lines.length === 0 ? null : <TextList lines={lines} look="goes" />}
+        </div>
         {hasReason === true ? (
           <label class="field">
             Reason (sent to the client)
@@ -116,21 +170,24 @@ function Dialog(confirmed: Confirmation): JSX.Element {
               </b>{' '}
               to confirm
             </span>
-            <input value={text} autocomplete="off" onInput={(event) => setText(event.currentTarget.value)} />
+            <input
+              ref={typedField}
+              value={text}
+              autocomplete="off"
+              onInput={(event) => setText(event.currentTarget.value)}
+            />
           </label>
         )}
-        {steps.length > 1 && (isBusy || done > 0) ? <progress max={steps.length} value={done} /> : null}
-        {failures.map(([name, why]) => (
-          <Notice key={name} tone="bad" title={steps.length > 1 ? name : why}>
-            {steps.length > 1 ? why : undefined}
-          </Notice>
-        ))}
+        {isMany && (isBusy || isChecking) ? (
+          <progress max={steps.length} value={steps.length - pending.length} />
+        ) : null}
+        <Failures states={states} />
         <div class="actions">
           <button type="button" onClick={close} disabled={isBusy}>
             {isFinished ? 'Close' : 'Cancel'}
           </button>
           {isFinished ? null : (
-            <button type="submit" class="danger sure" disabled={isBusy || !isAgreed}>
+            <button type="submit" class="danger sure" disabled={isBusy || isChecking || !isAgreed}>
               <Name text={button} />
             </button>
           )}
@@ -138,6 +195,18 @@ function Dialog(confirmed: Confirmation): JSX.Element {
       </form>
     </dialog>
   )
+}
+
+function Failures({ states }: { readonly states: readonly StepState[] }): JSX.Element {
+  const isMany = states.length > 1
+  const notices = states.map(({ step: { name }, failure }) =>
+    failure === undefined ? null : (
+      <Notice key={name} tone="bad" title={isMany ? name : failure}>
+        {isMany ? failure : undefined}
+      </Notice>
+    ),
+  )
+  return <>{notices}</>
 }
 
 function Where({ what, name, after }: { readonly what: string; readonly name: string; readonly after: string }) {

@@ -1,5 +1,5 @@
 /** Calls to the HTTP API of the node that served the page. */
-import type { Problem } from '@warren/operations/types'
+import type { Effects, Problem } from '@warren/operations/types'
 import { exactText, parseExact } from '../text/exact-json.ts'
 import { noticeVersion } from './own-version.ts'
 
@@ -11,6 +11,8 @@ export class ApiError extends Error {
   readonly isPeerFailure: boolean
   /** The sentences of `message`, each with the field that it concerns. */
   readonly problems: readonly Problem[]
+  /** The present effects, if the request was refused because they exceed its confirmation. */
+  effects: Effects | undefined = undefined
 
   constructor(
     status: number,
@@ -116,28 +118,32 @@ function refusal(status: number, text: string): ApiError {
   let reason: unknown = ''
   let kind: unknown = ''
   let problems: readonly Problem[] | undefined
+  let effects: Effects | undefined
   try {
     const answer = JSON.parse(text) as {
       readonly error?: unknown
       readonly reason?: unknown
       readonly detail?: unknown
       readonly problems?: readonly Problem[]
+      readonly effects?: Effects
     }
     reason = answer.detail ?? answer.reason ?? answer.error
     kind = answer.error
     problems = answer.detail === undefined ? answer.problems : undefined
+    effects = answer.effects
   } catch {
     reason = text.slice(0, 300)
   }
   if (status === 401 && kind !== 'not_authorised') for (const callback of onSignedOut) callback()
   const words = typeof reason === 'string' ? reason : JSON.stringify(reason)
   const isPeerFailure = kind === 'unavailable' && !/ on this node$/.test(words ?? '')
-  return new ApiError(
+  const error = new ApiError(
     status,
     words === '' || words === undefined ? `The node returned HTTP ${status}.` : words,
     isPeerFailure,
     problems,
   )
+  return Object.assign(error, { effects })
 }
 
 export function reasonOf(error: unknown): string {

@@ -34,6 +34,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
   const [picked, select] = useState<ReadonlySet<string>>(new Set())
   // Only visible messages count as selected, so that hidden ones are never moved or deleted.
   const selected = found.items.map(({ index }) => String(index)).filter((index) => picked.has(index))
+  const [openCount, setOpenCount] = useState(0)
   const purposes = usePurposes(queue)
   const purpose = purposes.find(({ kind }) => kind === openForm())
   const open = query['message']
@@ -54,7 +55,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
           {(queue.messages ?? 0) === 0 && found.items.length === 0
             ? null
             : purposes.map(({ kind, verb }) => (
-                <FormLink key={kind} form={kind}>
+                <FormLink key={kind} form={kind} onClick={() => setOpenCount(openCount + 1)}>
                   {selected.length === 0 ? `${verb} messages` : `${verb} ${selected.length} selected`}
                 </FormLink>
               ))}
@@ -74,6 +75,7 @@ export function MessagesTab({ queue }: { readonly queue: Queue }): JSX.Element {
           selected={selected}
           wanted={wanted}
           isDead={found.items.some(isDeadLetter)}
+          openCount={openCount}
           onEnded={found.again}
         />
       )}

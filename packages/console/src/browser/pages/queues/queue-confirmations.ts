@@ -1,7 +1,7 @@
 /** Confirmations for purging and deleting queues. */
 
 import type { Queue } from '@warren/operations/types'
-import { confirmAction } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { go, watchPage } from '../../state/address-bar.ts'
 import { apiPath, callApi, withQuery } from '../../state/api.ts'
 import { countStored } from '../../state/storage-queue.ts'
@@ -15,10 +15,6 @@ type Asked = Pick<Queue, 'name' | 'vhost' | 'messages' | 'messages_unacknowledge
 function deletion({ vhost, name, messages, consumers }: Asked): () => Promise<unknown> {
   const query = { 'if-empty': messages === 0 ? true : undefined, 'if-unused': consumers === 0 ? true : undefined }
   return () => callApi(withQuery(apiPath('queues', vhost, name), query), { method: 'DELETE' })
-}
-
-function purging({ vhost, name }: Asked): () => Promise<unknown> {
-  return () => callApi(apiPath('queues', vhost, name, 'contents'), { method: 'DELETE' })
 }
 
 /** Fetches the bindings first, so that the confirmation shows current counts. */
@@ -53,17 +49,9 @@ export async function confirmDelete({ vhost, name }: Asked): Promise<void> {
   })
 }
 
-export function confirmPurge(queue: Asked): void {
-  const { vhost, name } = queue
-  const lost = lostMessages('Purge', [queue])
-  confirmAction({
-    title: `Purge queue ${name}?`,
-    vhost,
-    lines: [`${lostText(lost)} will be lost`, 'Unacknowledged messages are not purged'],
-    typed: lost !== 0 ? name : undefined,
-    button: `Purge queue ${name}`,
-    steps: [{ name, run: purging(queue) }],
-  })
+export function confirmPurge({ vhost, name }: Asked): void {
+  const steps = [checkedDeleteStep(name, apiPath('queues', vhost, name, 'contents'))]
+  confirmAction({ title: `Purge queue ${name}?`, vhost, typed: name, button: `Purge queue ${name}`, steps })
 }
 
 const LISTED_MAX = 500
@@ -74,21 +62,34 @@ export function confirmBulkAction<One extends Asked>(
   queues: readonly One[],
   keep: (failed: readonly One[]) => void,
 ): void {
-  const run = action === 'Delete' ? deletion : purging
   const placeOf = ({ name, vhost }: One): string => `${name} in ${vhost}`
   const messages = lostMessages(action, queues)
   const consumers = action === 'Delete' ? queues.reduce((sum, queue) => sum + (queue.consumers ?? 0), 0) : 0
   const count = counted(queues.length, 'queue')
   confirmAction({
     title: `${action} ${count}?`,
-    lines: [
-      `${lostText(messages)} will be lost`,
-      ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
-      ...queues.slice(0, LISTED_MAX).map((queue) => `${placeOf(queue)}: ${lostText(lostMessages(action, [queue]))}`),
-    ],
-    typed: queues.length > 1 ? String(queues.length) : messages !== 0 || consumers > 0 ? queues[0]?.name : undefined,
+    lines:
+      action === 'Purge'
+        ? []
+        : [
+            `${lostText(messages)} will be lost`,
+            ...(consumers > 0 ? [`${counted(consumers, 'consumer')} will be cancelled`] : []),
+            ...queues
+              .slice(0, LISTED_MAX)
+              .map((queue) => `${placeOf(queue)}: ${lostText(lostMessages(action, [queue]))}`),
+          ],
+    typed:
+      queues.length > 1
+        ? String(queues.length)
+        : action === 'Purge' || messages !== 0 || consumers > 0
+          ? queues[0]?.name
+          : undefined,
     button: `${action} ${count}`,
-    steps: queues.map((queue) => ({ name: placeOf(queue), run: run(queue) })),
+    steps: queues.map((queue) =>
+      action === 'Purge'
+        ? checkedDeleteStep(placeOf(queue), apiPath('queues', queue.vhost, queue.name, 'contents'))
+        : { name: placeOf(queue), run: deletion(queue) },
+    ),
     onDone: (failed) => keep(queues.filter((queue) => failed.includes(placeOf(queue)))),
   })
 }

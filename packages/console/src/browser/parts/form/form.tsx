@@ -5,6 +5,7 @@ import { type ComponentChildren, Fragment, type JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { address, changeQuery, watchPage } from '../../state/address-bar.ts'
 import { callApi, problemsOf } from '../../state/api.ts'
+import { dryRun, sendConfirmed } from '../../state/effects.ts'
 import { refreshAll } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
@@ -30,7 +31,9 @@ interface FormProps {
   readonly ctl?: readonly string[] | undefined
   /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
-  /** Called on submit. Returns the confirmation to show if the change is destructive. */
+  /** For a request that has a dry run: the dialog that shows its effects, unless they are harmless. */
+  readonly effectsDialog?: Warning | undefined
+  /** Called on submit. Returns a fixed question to ask first, if any. */
   readonly confirmation?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
   /** Called whenever the button is pressed, before any request. */
   readonly onSubmit?: () => void
@@ -47,6 +50,7 @@ export function Form({
   problem,
   ctl,
   nextCtl = [],
+  effectsDialog,
   confirmation,
   onSubmit,
   onDone = closeForm,
@@ -55,11 +59,30 @@ export function Form({
   const { shown, error, setProblems } = useProblems()
   const [isBusy, setBusy] = useState(false)
   const vhost = usePageVhost()
-  const run = async (): Promise<void> => {
+  /** Sends the request, or leaves that to the confirmation dialog. */
+  const begin = async (): Promise<void> => {
     const isSamePage = watchPage()
-    const answer = await send(request)
-    if (next !== undefined) await send(next)
-    if (isSamePage()) onDone(answer)
+    const after = async (answer: unknown): Promise<void> => {
+      if (next !== undefined) await send(next)
+      if (isSamePage()) onDone(answer)
+      refreshAll()
+    }
+    const warning = await confirmation?.()
+    if (effectsDialog === undefined) {
+      const run = async (): Promise<void> => after(await send(request))
+      if (warning === undefined) await run()
+      else confirmAction({ vhost, ...warning, steps: [{ name: action, run }] })
+      return
+    }
+
+    let effects = await dryRun(request)
+    if (!isSamePage()) return
+    if (effects.harmless && warning === undefined) {
+      const attempt = await sendConfirmed(request, effects)
+      if (attempt.kind === 'done') return after(attempt.answer)
+      effects = attempt.effects
+    }
+    confirmAction({ vhost, ...effectsDialog, ...warning, steps: [{ name: action, request, effects, after }] })
   }
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
@@ -72,11 +95,7 @@ export function Form({
     setProblems(NO_PROBLEMS)
     setBusy(true)
     try {
-      const warning = await confirmation?.()
-      if (warning === undefined) {
-        await run()
-        refreshAll()
-      } else confirmAction({ vhost, ...warning, steps: [{ name: action, run }] })
+      await begin()
     } catch (failure) {
       setProblems(problemsOf(failure))
     }
@@ -179,13 +198,15 @@ interface PanelProps {
 /** A button that opens a form. */
 export function FormLink({
   form,
+  onClick,
   children,
 }: {
   readonly form: string
+  readonly onClick?: () => void
   readonly children: ComponentChildren
 }): JSX.Element {
   return (
-    <a class="button" href={formHref(form)} aria-current={openForm() === form ? 'true' : undefined}>
+    <a class="button" href={formHref(form)} onClick={onClick} aria-current={openForm() === form ? 'true' : undefined}>
       {children}
     </a>
   )

@@ -1,26 +1,27 @@
 /** The form that moves, deletes, restores or sends messages, with a preview of the result. */
-import type { JobFacts, MoveForecast, Queue } from '@warren/operations/types'
+import type { Effects, JobFacts, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { CheckField, ChoiceField, TextField, useKnownNames } from '../../../parts/form/fields.tsx'
 import { Form, Panel } from '../../../parts/form/form.tsx'
-import { Name, ObjectLink } from '../../../parts/name.tsx'
+import { TextList } from '../../../parts/name.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { apiPath } from '../../../state/api.ts'
+import { dryRunPath } from '../../../state/effects.ts'
 import { usePermissions } from '../../../state/permissions.ts'
 import { usePreview } from '../../../state/preview.ts'
-import { hashOf } from '../../../text/address.ts'
 import { counted, countText } from '../../../text/amounts.ts'
 import { isSearch } from '../../../text/message-filter.ts'
 import { parseStorageQueue } from '../../../text/storage-queue-name.ts'
 import { JobProgress } from './jobs-page.tsx'
 import { type MoveDraft, type MoveSource, moveOrder, type Purpose } from './move-order.ts'
-import { lossText, skippedWords } from './move-text.ts'
 
 interface MoveProps extends MoveSource {
   readonly queue: Queue
   /** Whether the messages were dead-lettered, which makes the original queue the default destination. */
   readonly isDead: boolean
+  /** Grows whenever the user presses a button that opens this form, which may already be open. */
+  readonly openCount: number
   /** Called when the job ends, to reload the message list. */
   readonly onEnded: () => void
 }
@@ -35,15 +36,15 @@ const LEADS = {
   move: 'Each message is removed from this queue once the destination has confirmed it.',
   copy: 'The messages are copied and also stay in this queue.',
   delete: 'The messages are deleted permanently. Unacknowledged messages are not affected.',
-  restore:
-    'The messages are appended to the queue. Raise its length limit first, or a full queue will drop its oldest messages.',
+  restore: 'The messages are appended to the queue.',
   send: 'The messages are routed by the exchange now, regardless of their remaining delay.',
 } as const
 
 export function MoveForm(props: MoveProps): JSX.Element {
-  const { queue, purpose, selected, wanted, isDead, onEnded } = props
+  const { queue, purpose, selected, wanted, isDead, openCount, onEnded } = props
+  const offered = selected.length > 0 ? 'selected' : isSearch(wanted) ? 'found' : 'all'
   const [draft, setDraft] = useState<MoveDraft>({
-    which: selected.length > 0 ? 'selected' : isSearch(wanted) ? 'found' : 'all',
+    which: offered,
     first: '100',
     target: isDead ? 'origin' : 'queue',
     place: '',
@@ -53,12 +54,17 @@ export function MoveForm(props: MoveProps): JSX.Element {
   })
   const set = (part: Partial<MoveDraft>): void => setDraft((last) => ({ ...last, ...part }))
   const [job, setJob] = useState<JobFacts | undefined>(undefined)
+  useLayoutEffect(() => {
+    setJob(undefined)
+    set({ which: offered })
+  }, [openCount])
+  // A selection narrows the choice at once. Clearing it never widens the choice again.
+  useLayoutEffect(() => {
+    if (selected.length > 0) set({ which: 'selected' })
+  }, [selected.join()])
   const { parts, body, ctl, problem } = moveOrder(props, draft)
   const path = apiPath(...parts)
-  const forecast = usePreview<MoveForecast>(problem === undefined && job === undefined ? path : undefined, {
-    ...body,
-    dry_run: true,
-  })
+  const preview = usePreview<Effects>(problem === undefined && job === undefined ? dryRunPath(path) : undefined, body)
   const action = `${draft.isCopy ? 'Copy' : purpose.verb} messages${purpose.kind === 'send' ? ' now' : ''}`
   // The title distinguishes dropped and delayed messages from the queue's own messages.
   const storageKind = parseStorageQueue(queue.name)?.kind
@@ -69,20 +75,14 @@ export function MoveForm(props: MoveProps): JSX.Element {
         <JobProgress first={job} onEnded={onEnded} />
       </Panel>
     )
-  const isLoss = purpose.kind === 'delete'
-  // The confirmation states a count, so submitting waits for the preview of the current selection.
-  const counting =
-    isLoss && !forecast.isFresh ? 'The messages are still being counted. Try again in a moment.' : undefined
-  const lines = forecast.value === undefined ? [] : [lossText(forecast.value)]
-  const confirmation = { title: `${title}?`, vhost: queue.vhost, lines, typed: purpose.owner, button: action }
   return (
     <Panel title={title}>
       <Form
         action={action}
         ctl={ctl}
         request={{ method: 'POST', path, body }}
-        problem={problem ?? counting}
-        confirmation={() => (isLoss ? confirmation : undefined)}
+        problem={problem}
+        effectsDialog={{ title: `${title}?`, vhost: queue.vhost, typed: purpose.owner, button: action }}
         onDone={(answer) => setJob(answer as JobFacts)}
       >
         <p class="quiet">{LEADS[draft.isCopy ? 'copy' : purpose.kind]}</p>
@@ -103,7 +103,7 @@ export function MoveForm(props: MoveProps): JSX.Element {
           onChange={(rate) => set({ rate })}
           placeholder="messages per second"
         />
-        <MovePreview vhost={queue.vhost} forecast={forecast.value} problem={forecast.error?.message} />
+        <MovePreview effects={preview.value} problem={preview.error?.message} />
       </Form>
     </Panel>
   )
@@ -165,33 +165,19 @@ function TargetFields({ vhost, draft, set }: TargetProps): JSX.Element {
   )
 }
 
-type OutlookProps = {
-  readonly vhost: string
-  readonly forecast: MoveForecast | undefined
+function MovePreview({
+  effects,
+  problem,
+}: {
+  readonly effects: Effects | undefined
   readonly problem: string | undefined
-}
-
-function MovePreview({ vhost, forecast, problem }: OutlookProps): JSX.Element | null {
+}): JSX.Element | null {
   if (problem !== undefined) return <Notice tone="fair" title={problem} />
-  if (forecast === undefined) return null
-  if (forecast.deleted !== undefined) return <Notice tone="fair" title={`${lossText(forecast)}.`} />
-  const { targets, scanned, end } = forecast
+  if (effects === undefined) return null
   return (
     <section class="preview" aria-label="Move preview" aria-live="polite">
-      <h3>{targets.length === 0 ? 'No messages will be moved.' : 'Move preview'}</h3>
-      <ul>
-        {targets.map(({ queue, messages }) => (
-          <li key={queue}>
-            <b>{countText(messages)}</b> to <ObjectLink to={hashOf(['queues', vhost, queue])} name={queue} />
-          </li>
-        ))}
-        {skippedWords(forecast).map((word) => (
-          <li key={word} class="effect">
-            <Name text={word} />
-          </li>
-        ))}
-      </ul>
-      {end ? null : <p class="quiet">Based on the first {countText(scanned)} messages.</p>}
+      <h3>Preview</h3>
+      <TextList lines={effects.summary} look="" />
     </section>
   )
 }

@@ -1,14 +1,6 @@
 import type { JobFacts } from '@warren/operations/types'
 import { expect, test } from 'vitest'
-import { placeOf, progressText, skippedWords } from './move-text.ts'
-
-test('skipped messages are listed with the reason', () => {
-  const skipped = { no_origin: 2, gone: 0, unroutable: 1, refused: 0 }
-  expect(skippedWords({ targets: [], scanned: 3, end: true, skipped })).toEqual([
-    '2 messages will be skipped: never dead-lettered',
-    '1 message will be skipped: unroutable',
-  ])
-})
+import { placeOf, progressText } from './move-text.ts'
 
 test('a job shows its progress and its failure reason', () => {
   const job: JobFacts = {

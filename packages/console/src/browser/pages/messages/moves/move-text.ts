@@ -1,27 +1,6 @@
-/** Describes move previews and job progress. */
-import type { JobFacts, MoveForecast } from '@warren/operations/types'
-import { counted, countText } from '../../../text/amounts.ts'
-
-const SKIPPED: Readonly<Record<string, string>> = {
-  no_origin: 'will be skipped: never dead-lettered',
-  gone: 'will be skipped: the original queue was deleted',
-  unroutable: 'will be skipped: unroutable',
-  invalid_deliver_at: 'will be skipped: invalid x-deliver-at header',
-  excluded: "will be skipped: excluded by the destination queue's selector",
-  refused: 'will be skipped: no write permission on the destination',
-}
-
-/** Lists the messages that would be skipped, by reason. */
-export function skippedWords({ skipped }: MoveForecast): readonly string[] {
-  return Object.entries(skipped)
-    .filter(([, count]) => count > 0)
-    .map(([code, count]) => `${counted(count, 'message')} ${SKIPPED[code] ?? code}`)
-}
-
-/** The count is a lower bound if the preview did not scan the whole queue. */
-export function lossText({ deleted = 0, end }: MoveForecast): string {
-  return `${end ? '' : 'At least '}${counted(deleted, 'message')} will be lost`
-}
+/** Describes the progress of a job. */
+import type { JobFacts } from '@warren/operations/types'
+import { countText } from '../../../text/amounts.ts'
 
 export function placeOf({ to }: Pick<JobFacts, 'to'>): string {
   if (to.kind === 'nowhere') return 'deleted'
