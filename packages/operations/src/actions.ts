@@ -1,6 +1,7 @@
 /** The modules that declare actions. Every action that one of them exports is in the registry. */
 
 export * from './access/access-lists.ts'
+export * from './access/close-connections.ts'
 export * from './access/own-permissions.ts'
 export * from './access/users.ts'
 export * from './cluster/availability.ts'

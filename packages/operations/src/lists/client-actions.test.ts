@@ -2,8 +2,9 @@ import { plainToTable } from '@warren/codec'
 import { ok } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { actingUser, failure, namesOf, OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { closeConnections } from '../access/close-connections.ts'
 import { applicationFacts, listApplications } from './applications.ts'
-import { closeConnections, listClients, listConsumers, showClient } from './client-actions.ts'
+import { listClients, listConsumers, showClient } from './client-actions.ts'
 import { closeClientConnection, sessionsOf } from './clients.ts'
 
 const CONNECTIONS = { what: 'connections', columns: ['name', 'user', 'vhost'] }
