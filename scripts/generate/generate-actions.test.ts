@@ -136,7 +136,8 @@ const COMMANDS = {
   'authentication itself': 'rotate_cookie',
   'changes a data directory without any node, so no action can run it': 'detach_copy',
   'declared by an action, but also runs while the application is starting': 'promote_standby',
-  [ONLY_PRINTING]: 'change_queue cluster route',
+  [ONLY_PRINTING]: 'cluster route',
+  'the name under which the ctl of 0.7.0 sends the dry run of change_queue': 'check_queue_change',
   'a choice among the actions of @warren/migration, by its first argument': 'migrate',
   "no command: ctl's own question to a node whose application may be stopped": 'formation_state',
 }

@@ -31,9 +31,15 @@ test('the HTTP API changes a queue that another node leads, with its messages, b
   await channel.waitForConfirms()
   const ask = (body: object) => cluster.ask(2, '/queues/%2F/orders/change', 'POST', body)
   const flags = ['--name', 'orders-9', '--type', 'quorum', '--arguments', '{"x-max-length":1}', '--formatter', 'json']
-  expect(
-    JSON.parse(await cluster.node(2).mustCtl('change_queue', 'orders', '--dry-run', ...flags)).value,
-  ).toMatchObject({
+  const effects = JSON.parse(await cluster.node(2).mustCtl('change_queue', 'orders', '--dry-run', ...flags))
+  expect(effects).toMatchObject({ totals: { lost: 2 }, notes: [expect.stringContaining('adds a mirror')] })
+  const more = ['change_queue', 'orders', '--arguments', '{"x-max-length":1,"x-expires":9000}']
+  expect(await cluster.node(2).ctl(...more, '--confirmation', effects.confirmation)).toMatchObject({
+    exitCode: 69,
+    stderr: expect.stringContaining('more than was confirmed'),
+  })
+  const change = { name: 'orders-9', type: 'quorum', arguments: { 'x-max-length': 1 } }
+  expect((await ask({ ...change, dry_run: true })).value).toMatchObject({
     before: { name: 'orders', type: 'classic' },
     after: { name: 'orders-9', former_names: ['orders'], type: 'quorum', arguments: { 'x-max-length': 1 } },
     effects: [`adds a mirror on ${cluster.node(2).name}`, 'drops 2 messages'],

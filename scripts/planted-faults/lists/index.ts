@@ -15,6 +15,7 @@ import { POLICY_FAULTS } from './operations/policies.ts'
 import { STANDBY_MEMBER_FAULTS } from './operations/standby-members.ts'
 import { SWITCHOVER_FAULTS } from './operations/switchover.ts'
 import { UNLIKE_NODE_FAULTS } from './operations/unlike-nodes.ts'
+import { EFFECTS_FAULTS } from './permissions/effects.ts'
 import { HTTP_PERMISSION_FAULTS } from './permissions/http.ts'
 import { PROTOCOL_PERMISSION_FAULTS } from './permissions/protocols.ts'
 import { BACKPRESSURE_FAULTS } from './publishing/backpressure.ts'
@@ -89,6 +90,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...EXPIRY_FAULTS,
   ...TRANSACTIONAL_FAULTS,
   ...PROTOCOL_PERMISSION_FAULTS,
+  ...EFFECTS_FAULTS,
   ...HTTP_PERMISSION_FAULTS,
   ...WORKLOAD_FAULTS,
 ]

@@ -1,3 +1,4 @@
+import type { UserName } from '@warren/kernel'
 import {
   type ActionError,
   type ActionInput,
@@ -5,6 +6,7 @@ import {
   clearPermissions,
   clearTopicPermissions,
   deleteVhost,
+  effectsOfCommands,
   groupLogins,
   listPermissions,
   listTopicPermissions,
@@ -17,6 +19,7 @@ import {
   startVhost,
   updateUser,
   updateVhost,
+  verdictOn,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 import { accepted, actionCommand, deletedQueuesReply, warningsReply } from '../adapter/action-command.ts'
@@ -42,6 +45,7 @@ import {
   refused,
   usage,
 } from '../adapter/failures.ts'
+import { effectsReply } from '../adapter/intent.ts'
 
 /** Every user may log in from this address. */
 const LOOPBACK = '127.0.0.1'
@@ -55,7 +59,7 @@ export const USER_COMMANDS: ControlCommandTable = {
   list_user_topic_permissions: actionCommand(listTopicPermissions, { refused: userTerm }),
   authenticate_user: { needs: 'running', arguments: 2, run: authenticateUser },
   set_permissions: actionCommand(setPermissions, { refused: permissionRefused }),
-  set_permissions_globally: { needs: 'running', run: setPermissionsGlobally },
+  set_permissions_globally: { needs: 'running', hasDryRun: true, run: setPermissionsGlobally },
   clear_permissions: actionCommand(clearPermissions, { refused: permissionRefused }),
   set_topic_permissions: actionCommand(setTopicPermissions, { refused: permissionRefused }),
   clear_topic_permissions: actionCommand(clearTopicPermissions, { refused: permissionRefused }),
@@ -99,7 +103,15 @@ async function hashPassword({ node }: CommandContext, password: string): Promise
 async function setPermissionsGlobally(context: AppContext): Promise<ControlReply> {
   const [, configure = '', write = '', read = ''] = exactArguments(context.request, 4)
   const user = nameArgument(context.request, 0, 'user')
-  for (const { name: vhost } of [...context.app.metadata.vhosts()]) {
+  const vhosts = Array.from(context.app.metadata.vhosts(), ({ name }) => name)
+  if (context.intent !== undefined && context.intent.kind !== 'run') {
+    const patterns = { user: user as UserName, configure, write, read } // Validated with the commands.
+    const commands = vhosts.map((vhost) => ({ kind: 'setPermissions', vhost, ...patterns }) as const)
+    const verdict = await verdictOn(context.intent, () => effectsOfCommands(context, commands))
+    if (!verdict.ok) return permissionRefused(verdict.error)
+    if (verdict.value.kind !== 'run') return effectsReply(verdict.value)
+  }
+  for (const vhost of vhosts) {
     const outcome = await runAction(context, setPermissions, { user, vhost, configure, write, read })
     if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') return permissionRefused(outcome.error)
   }

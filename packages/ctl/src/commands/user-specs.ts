@@ -47,6 +47,7 @@ export const PERMISSION_SPECS = inSection('Access Control', [
   }),
   {
     name: 'set_permissions_globally',
+    hasDryRun: true,
     summary: 'Sets user permissions in all existing virtual hosts',
     arguments: [USER, CONFIGURE, WRITE, READ],
     banner: (invocation) => `Setting permissions for user ${first(invocation)} in all virtual hosts ...`,

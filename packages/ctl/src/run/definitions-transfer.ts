@@ -101,16 +101,28 @@ async function exportTo(file: string, options: ExecuteOptions, run: CtlRun): Ret
   return reason === undefined ? outcome : commandFailed(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
 }
 
+const ONE_REQUEST_TEXT =
+  '--dry-run and --confirmation need one file that fits into one request. Use POST /api/dry-run/definitions for a larger file.'
+
 async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
   let outcome: Awaited<ReturnType<Execute>> | undefined
-  for (const file of run.definitionFiles.filesIn(path) ?? [path]) {
+  const files = run.definitionFiles.filesIn(path) ?? [path]
+  for (const file of files) {
     const document = definitionsIn(file, run)
     if (!document.ok && file !== path && !file.endsWith('.json')) {
       run.output.writeError(`Warning: ${file} is skipped: it is not JSON\n`)
       continue
     }
     if (!document.ok) return document
-    for (const part of partsOf(document.value)) {
+    const parts = [...partsOf(document.value)]
+    // The effects of each request would ignore the requests before it.
+    if (
+      files.length * parts.length > 1 &&
+      ('dry-run' in options.request.options || 'confirmation' in options.request.options)
+    ) {
+      return commandFailed(EXIT_BAD_DATA, `Error:\n${ONE_REQUEST_TEXT}`)
+    }
+    for (const part of parts) {
       const isFirst = outcome === undefined
       outcome = await run.executeControl({
         ...options,

@@ -88,6 +88,7 @@ export const CLIENT_ROUTES: Resources = {
     GET: adapterEndpoint(showClient, showConnection, { summary: 'Get a connection', query: RATES_QUERY }),
     DELETE: adapterEndpoint(closeConnections, closeAtPath, {
       summary: 'Close a connection; the X-Reason header gives the reason',
+      hasDryRun: true,
     }),
   },
   '/connections/:name/channels': {
@@ -101,7 +102,10 @@ export const CLIENT_ROUTES: Resources = {
   },
   '/connections/username/:user': {
     GET: listEndpoint(listClients, userConnections, { summary: 'List the connections of a user', query: RATES_QUERY }),
-    DELETE: adapterEndpoint(closeConnections, closeAtPath, { summary: 'Close all connections of a user' }),
+    DELETE: adapterEndpoint(closeConnections, closeAtPath, {
+      summary: 'Close all connections of a user',
+      hasDryRun: true,
+    }),
   },
   '/channels': LIST_CHANNELS,
   '/vhosts/:vhost/channels': LIST_CHANNELS,

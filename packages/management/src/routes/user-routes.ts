@@ -10,6 +10,7 @@ import {
   clearPermissions,
   clearTopicPermissions,
   deleteUser,
+  deleteUsers,
   gatherRows,
   hashingAlgorithm,
   LOGIN_COLUMNS,
@@ -66,8 +67,7 @@ export const USER_ROUTES: Resources = {
     GET: listEndpoint(listUsers, usersWithoutPermissions, { summary: 'List the users without permissions' }),
   },
   '/users/bulk-delete': {
-    POST: adapterEndpoint(deleteUser, deleteUsers, {
-      summary: 'Delete several users',
+    POST: actionEndpoint(deleteUsers, listedUsers, {
       body: USERS_BODY,
       status: [204],
     }),
@@ -174,14 +174,14 @@ function unprotected(call: Call, name: UserName): UserName {
   return name
 }
 
-async function deleteUsers(call: Call, body: JsonObject): Promise<Reply> {
-  const { users } = body
-  for (const name of Array.isArray(users) ? (users as readonly Json[]) : []) {
+/** A protected user is skipped. */
+function listedUsers(call: Call, { users }: JsonObject): ActionInput<typeof deleteUsers> {
+  const names = (Array.isArray(users) ? (users as readonly Json[]) : []).map((name) => {
     const user = textOf(name, 'users') as UserName // Looked up below.
     if (call.app.metadata.user(user) === undefined) throw badRequest(['no_such_user', name])
-    if (!isProtected(call, user)) await perform(call, deleteUser, { name: user })
-  }
-  return NO_CONTENT
+    return user
+  })
+  return { names: [...new Set(names)].filter((name) => !isProtected(call, name)) }
 }
 
 async function permissionsJson(call: Call): Promise<readonly UserPermission[]> {

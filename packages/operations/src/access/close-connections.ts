@@ -3,12 +3,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ok } from '@warren/kernel'
 import { z } from 'zod'
-import { applicationOf } from '../lists/applications.ts'
+import { visibleEffects } from '../effects/command-effects.ts'
+import { closingEffects, listConnections } from '../effects/connection-effects.ts'
+import { applicationOfRow } from '../lists/applications.ts'
 import { NOT_OWN, rowsOf } from '../lists/client-actions.ts'
 import { closeClientConnection } from '../lists/clients.ts'
 import type { Row } from '../lists/columns.ts'
 import { parseProcessId } from '../lists/process-id.ts'
 import { type ActionContext, actionErrorText, defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { combinedEffects } from '../registry/effects.ts'
 import type { Parse } from '../registry/entry-points.ts'
 
 /** An absent field selects all. `isLocal` selects the connections of this node, whatever their vhost. */
@@ -42,13 +45,10 @@ export const closeConnections = defineAction({
   }),
   permission: { tag: 'management' },
   async run(context, { reason, limit, delayMs, skipsFailures, ...selection }): Promise<Outcome<{ closed: number }>> {
-    const rows = await selected(context, selection)
-    if (selection.name !== undefined && rows.length === 0) return refusal('missing', `'${selection.name}' is not open`)
-    const { user } = context
-    const owners = selection.user === undefined ? rows.map((row) => row['user']) : [selection.user]
-    if (user?.isAdministrator === false && owners.some((owner) => owner !== user.principal.name)) return NOT_OWN
+    const rows = await permitted(context, selection, limit)
+    if (!rows.ok) return rows
     let closed = 0
-    for (const { pid } of limit > 0 ? rows.slice(0, limit) : rows) {
+    for (const { pid } of rows.value) {
       const parsed = parseProcessId(String(pid))
       if (parsed?.kind !== 'connection') continue
       if (closed > 0 && delayMs > 0) await sleep(Math.min(delayMs, DELAY_MS_MAX))
@@ -59,6 +59,15 @@ export const closeConnections = defineAction({
       else context.log?.warn('connection not closed', { node, serial, reason: actionErrorText(outcome.error) })
     }
     return ok({ closed })
+  },
+  async dryRun(context, { reason: _reason, limit, delayMs: _delayMs, skipsFailures: _skips, ...selection }) {
+    const rows = await permitted(context, selection, limit)
+    if (!rows.ok) return rows
+    const pids = new Set(rows.value.map(({ pid }) => pid))
+    const { connections, unknown } = await listConnections(context)
+    const closed = connections.filter(({ pid }) => pids.has(pid))
+    const found = await closingEffects(context, closed, 'an operator closes it')
+    return ok(visibleEffects(context, combinedEffects(found, { unknown })))
   },
   commands: [
     {
@@ -105,6 +114,19 @@ export const closeConnections = defineAction({
     },
   ],
 })
+
+async function permitted(
+  context: ActionContext,
+  selection: z.output<typeof SELECTION>,
+  limit: number,
+): Promise<Outcome<readonly Row[]>> {
+  const rows = await selected(context, selection)
+  if (selection.name !== undefined && rows.length === 0) return refusal('missing', `'${selection.name}' is not open`)
+  const { user } = context
+  const owners = selection.user === undefined ? rows.map((row) => row['user']) : [selection.user]
+  if (user?.isAdministrator === false && owners.some((owner) => owner !== user.principal.name)) return NOT_OWN
+  return ok(limit > 0 ? rows.slice(0, limit) : rows)
+}
 
 /** A process id is not looked up: as in RabbitMQ, an unknown one is not an error. */
 async function selected(

@@ -1,6 +1,6 @@
 /** Users and their permissions. */
 
-import { ok } from '@warren/kernel'
+import { ok, type UserName } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { z } from 'zod'
 import { effectsOfCommands } from '../effects/command-effects.ts'
@@ -146,6 +146,19 @@ export const deleteUser = defineAction({
     },
   ],
 })
+
+export const deleteUsers = defineAction({
+  name: 'deleteUsers',
+  summary: 'Delete several users',
+  input: z.object({ names: z.array(USER) }),
+  permission: { tag: 'administrator' },
+  run: (place, { names }) => proposeAll(place, deletions(names)),
+  dryRun: (context, { names }) => effectsOfCommands(context, deletions(names)),
+})
+
+function deletions(names: readonly UserName[]): readonly Command[] {
+  return names.map((name) => ({ kind: 'deleteUser', name }))
+}
 
 export const setPermissions = defineAction({
   name: 'setPermissions',

@@ -10,9 +10,12 @@ import type { Unavailable } from '@warren/cluster'
 import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
 import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
 import { z } from 'zod'
+import { catchUpForDryRun, effectsOfTrial } from '../effects/command-effects.ts'
+import { Trial } from '../effects/trial.ts'
 import { importedPolicy, operatorPolicyItem } from '../imported-policies/imported-policy.ts'
 import { inSlices, nextSlice } from '../node/activity.ts'
-import { type ActionContext, defineAction, unavailable } from '../registry/action.ts'
+import { type ActionContext, defineAction, type Outcome, unavailable } from '../registry/action.ts'
+import { combinedEffects } from '../registry/effects.ts'
 import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
 import {
@@ -57,12 +60,17 @@ export const importDocument = defineAction({
   summary: 'Import definitions',
   input: DEFINITIONS_INPUT,
   permission: { tag: 'administrator' },
-  async run(context, { document, vhost }) {
-    const outcome = await importDefinitions(context, document, optionsOf(context, vhost))
-    if (outcome.ok) return ok(outcome.value.warnings)
-    const { text, cause } = outcome.error
-    if (cause?.kind === 'unavailable') return unavailable(text)
-    return fail({ kind: 'rejected', text, ...(cause === undefined ? {} : { cause }) })
+  run: (context, { document, vhost }) => importAs(context, document, optionsOf(context, vhost)),
+  async dryRun(context, { document, vhost }) {
+    const { app, node } = context
+    const staleness = await catchUpForDryRun(context)
+    const trial = await Trial.open(
+      app.metadata,
+      vhost === undefined ? Array.from(app.metadata.vhosts(), ({ name }) => name) : [vhost],
+    )
+    const warnings = await importAs({ node, app: trial }, document, optionsOf(context, vhost))
+    if (!warnings.ok) return warnings
+    return ok(combinedEffects(staleness, await effectsOfTrial(context, trial), { notes: warnings.value }))
   },
   commands: [
     {
@@ -79,6 +87,18 @@ export const importDocument = defineAction({
     },
   ],
 })
+
+async function importAs(
+  place: ImportPlace,
+  document: JsonObject,
+  options: ImportOptions,
+): Promise<Outcome<readonly string[]>> {
+  const outcome = await importDefinitions(place, document, options)
+  if (outcome.ok) return ok(outcome.value.warnings)
+  const { text, cause } = outcome.error
+  if (cause?.kind === 'unavailable') return unavailable(text)
+  return fail({ kind: 'rejected', text, ...(cause === undefined ? {} : { cause }) })
+}
 
 export function optionsOf({ user }: ActionContext, vhost: VhostName | undefined): ImportOptions {
   return {

@@ -18,7 +18,6 @@ import {
 } from '../registry/action.ts'
 import { STRINGS, VHOSTS } from '../registry/fields.ts'
 import { runOnNode } from '../registry/run-action.ts'
-import { applicationOfRow } from './applications.ts'
 import {
   CHANNEL_COLUMNS,
   CONNECTION_COLUMNS,

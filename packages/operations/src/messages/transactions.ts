@@ -12,6 +12,7 @@ import type { ExchangeTransactions } from '@warren/transactions'
 import { z } from 'zod'
 import type { AppControl } from '../node/node-control.ts'
 import { defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { type FoundEffects, queueObject } from '../registry/effects.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { type MessageView, messageView } from './message-view.ts'
 
@@ -185,6 +186,18 @@ export const decideTransaction = defineQueueAction({
     if (standing.value === null) return unknownId(input.id)
     if (standing.value === input.outcome) return ok(null)
     return refusal('rejected', `transaction '${input.id}' is already decided: ${standing.value}`)
+  },
+  async dryRun(context, { id, outcome }, queue): Promise<Outcome<FoundEffects>> {
+    const found = await runOnQueue(context, transactionOnLeader, queue, { id })
+    if (!found.ok) return found
+    if (found.value === null) return unknownId(id)
+    const { value: standing } = found
+    if (standing.state !== 'pending' && standing.state !== outcome) {
+      return refusal('rejected', `transaction '${id}' is already decided: ${standing.state}`)
+    }
+    const count = standing.state === 'pending' && outcome === 'rollback' ? standing.messages : 0
+    const reason = `transaction '${id}' is rolled back`
+    return ok({ messages: [{ object: queueObject(queue), fate: 'lost', count, unacknowledged: 0, reason }] })
   },
   route: { at: 'POST /exchanges/:vhost/:name/transactions/:id', section: 'Transactions' },
   commands: [

@@ -9,6 +9,7 @@ import { PAYLOAD_OPTIONS } from '../messages/message-options.ts'
 import type { MessageView } from '../messages/message-view.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { queueObject } from '../registry/effects.ts'
 import { VHOST, VHOSTS } from '../registry/fields.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { askMqtt } from './mqtt-request.ts'
@@ -129,6 +130,13 @@ export const deleteMqttRetained = defineAction({
   async run({ app }, { vhost, filter }) {
     const deleted = await askRetained(app, vhost, filter, true)
     return deleted.ok ? ok(deleted.value.total) : deleted
+  },
+  async dryRun({ app }, { vhost, filter }) {
+    const found = await askRetained(app, vhost, filter, false)
+    if (!found.ok) return found
+    const object = queueObject({ vhost, name: MQTT_RETAINED_QUEUE })
+    const reason = `the retained MQTT messages that match '${filter}' are deleted`
+    return ok({ messages: [{ object, fate: 'lost', count: found.value.total, unacknowledged: 0, reason }] })
   },
   route: {
     at: 'DELETE /mqtt/retained/:vhost/:name',

@@ -93,7 +93,8 @@ function messageText({ object, fate, count, unacknowledged, at_most: isLimit, re
 
 function changeText({ object, change, reason }: ObjectEffect): string {
   if (change === 'harmed') return `${objectText(object)} will be affected: ${reason}.`
-  return `${objectText(object)} will be deleted${reason === '' ? '' : `, because ${reason}`}.`
+  const verb = object.kind === 'node' ? 'removed' : 'deleted'
+  return `${objectText(object)} will be ${verb}${reason === '' ? '' : `, because ${reason}`}.`
 }
 
 function accessText({ user, vhost, loses }: AccessEffect): string {

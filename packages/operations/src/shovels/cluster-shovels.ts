@@ -1,12 +1,16 @@
 /** The shovels and federation links of the cluster. Each runs on one node. */
 
+import type { VhostName } from '@warren/kernel'
 import { ok } from '@warren/kernel'
 import { SUSPENDED_LINKS } from '@warren/model'
-import { type FederationLinkStatus, NO_VHOST, type ShovelStatus } from '@warren/shovel'
+import { type FederationLinkStatus, NO_VHOST, SHOVEL, type ShovelStatus } from '@warren/shovel'
 import { z } from 'zod'
+import { visibleEffects } from '../effects/command-effects.ts'
+import { shovelStopEffects } from '../effects/link-effects.ts'
 import { nodeFields } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, refusal, seesVhost } from '../registry/action.ts'
+import { combinedEffects } from '../registry/effects.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
 import { type NodeAnswers, runOnAllNodes } from '../registry/run-action.ts'
@@ -121,6 +125,11 @@ export const restartShovel = defineAction({
   async run(place, shovel) {
     const { answers } = await runOnAllNodes(place, restartShovelOnNode, shovel)
     return answers.some(({ value }) => value) ? ok(null) : refusal('missing', noShovelText(place, shovel.vhost))
+  },
+  async dryRun(context, { vhost, name }) {
+    const shovel = context.app.metadata.parameter({ component: SHOVEL, vhost: vhost as VhostName, name }) // Only looked up.
+    if (shovel === undefined) return refusal('missing', noShovelText(context, vhost))
+    return ok(visibleEffects(context, combinedEffects(await shovelStopEffects(context, [shovel]))))
   },
   commands: [
     {

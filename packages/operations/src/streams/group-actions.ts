@@ -1,10 +1,12 @@
 /** The lag of consumer groups, and moving or deleting their offsets. A stored offset of a stream client counts as a group. */
+
 import type { GroupFacts, GroupReply, GroupRequest, OffsetSpec } from '@warren/broker'
 import { type NodeId, ok, type QueueUid, type VhostName } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, type Outcome, type Permission, refusal } from '../registry/action.ts'
+import type { FoundEffects, ObjectEffect } from '../registry/effects.ts'
 import { VHOST } from '../registry/fields.ts'
 import { allOf, partitionRecords, streamRecords, streamsNamed } from './partitions.ts'
 import { askStream } from './stream-access.ts'
@@ -208,6 +210,10 @@ export const rewindStreamGroup = defineAction({
     }
     return ok(moved)
   },
+  dryRun(context, { to, ...named }) {
+    const reason = `it continues at '${to}', skips any earlier messages that it has not read, and reads later ones again`
+    return groupEffects(context, named, { change: 'harmed', reason })
+  },
   route: {
     at: 'POST /stream-groups/:vhost/:name/:group/rewind',
     section: 'Streams',
@@ -258,6 +264,7 @@ export const deleteStreamGroup = defineAction({
     }
     return ok(undefined)
   },
+  dryRun: (context, named) => groupEffects(context, named, { change: 'deleted', reason: '' }),
   route: { at: 'DELETE /stream-groups/:vhost/:name/:group', section: 'Streams', parameters: { name: 'stream' } },
   commands: [
     {
@@ -338,4 +345,14 @@ async function ask(place: Place, record: QueueRecord, request: GroupRequest): Pr
   const problem =
     reply.value.refusal === 'inUse' ? 'the group has members' : 'the stream stores too many offsets and groups'
   return refusal('rejected', `cannot change the group on stream '${record.name}': ${problem}`)
+}
+
+async function groupEffects(
+  context: ActionContext,
+  named: z.output<z.ZodObject<typeof GROUP_OF_STREAM>>,
+  effect: Omit<ObjectEffect, 'object'>,
+): Promise<Outcome<FoundEffects>> {
+  const streams = await streamsOfGroup(context, named)
+  if (!streams.ok) return streams
+  return ok({ objects: [{ object: { kind: 'stream_group', vhost: named.vhost, name: named.group }, ...effect }] })
 }

@@ -2,10 +2,12 @@
 
 import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@warren/broker'
 import { ok } from '@warren/kernel'
-import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX } from '@warren/model'
+import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { shownNode } from '../node/group-view.ts'
-import { defineQueueAction, refusal } from '../registry/action.ts'
+import type { Place } from '../node/node-control.ts'
+import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { type FoundEffects, queueObject } from '../registry/effects.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { askStream } from './stream-access.ts'
 
@@ -134,16 +136,16 @@ export const truncateStream = defineQueueAction({
   }),
   changesMessages: true,
   permission: { tag: 'management', queue: 'configure' },
-  async run(place, { offset, time }, queue) {
-    const timeMs = Date.parse(time ?? '')
-    if ((offset === undefined) === (time === undefined)) return refusal('invalid', 'give either an offset or a time')
-    if (time !== undefined && !(/^\d{4}-\d\d-\d\d/.test(time) && timeMs >= 0))
-      return refusal('invalid', `'${time}' is not an ISO 8601 time, such as 2026-01-31T12:00Z`)
-    const spec: OffsetSpec = offset === undefined ? { kind: 'timestamp', timeMs } : { kind: 'offset', offset }
-    const first = await askStream<number>(place, queue, (stream, done) => stream.resolve(spec, done))
+  async run(place, start, queue) {
+    const first = await firstKept(place, queue, start)
     if (!first.ok) return first
     const removed = await askStream<number>(place, queue, (stream, done) => stream.truncate(first.value, done))
     return removed.ok ? ok({ messages: removed.value, first_offset: first.value }) : removed
+  },
+  async dryRun(place, start, queue) {
+    const first = await firstKept(place, queue, start)
+    if (!first.ok) return first
+    return removalOf(place, queue, { before: first.value, reason: `the stream is truncated at offset ${first.value}` })
   },
   route: { at: 'POST /queues/:vhost/:name/truncate', section: 'Streams', responds: 'json' },
   commands: [
@@ -170,6 +172,11 @@ export const compactStream = defineQueueAction({
   changesMessages: true,
   permission: { tag: 'management', queue: 'configure' },
   run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
+  dryRun(place, _input, queue) {
+    const key = queue.settings.stream?.compactionKey
+    const reason = `compaction keeps only the latest message for each value of the header ${key}`
+    return removalOf(place, queue, { before: key === undefined ? 0 : Infinity, reason })
+  },
   route: { at: 'POST /queues/:vhost/:name/compact', section: 'Streams' },
   commands: [
     {
@@ -181,3 +188,29 @@ export const compactStream = defineQueueAction({
     },
   ],
 })
+
+function firstKept(
+  place: Place,
+  queue: QueueRecord,
+  { offset, time }: { readonly offset?: number | undefined; readonly time?: string | undefined },
+): Outcome<number> | Promise<Outcome<number>> {
+  const timeMs = Date.parse(time ?? '')
+  if ((offset === undefined) === (time === undefined)) return refusal('invalid', 'give either an offset or a time')
+  if (time !== undefined && !(/^\d{4}-\d\d-\d\d/.test(time) && timeMs >= 0))
+    return refusal('invalid', `'${time}' is not an ISO 8601 time, such as 2026-01-31T12:00Z`)
+  const spec: OffsetSpec = offset === undefined ? { kind: 'timestamp', timeMs } : { kind: 'offset', offset }
+  return askStream<number>(place, queue, (stream, done) => stream.resolve(spec, done))
+}
+
+/** The messages before an offset. In a compacted stream, not every offset has a message. */
+async function removalOf(
+  place: Place,
+  queue: QueueRecord,
+  { before, reason }: { readonly before: number; readonly reason: string },
+): Promise<Outcome<FoundEffects>> {
+  const status = await askStream<StreamStatus>(place, queue, (stream, done) => stream.status(done))
+  if (!status.ok) return status
+  const count = Math.max(0, Math.min(before, status.value.endOffset) - status.value.firstOffset)
+  const limit = queue.settings.stream?.compactionKey !== undefined && ({ at_most: true } as const)
+  return ok({ messages: [{ object: queueObject(queue), fate: 'lost', count, unacknowledged: 0, ...limit, reason }] })
+}

@@ -13,6 +13,7 @@ import {
   type SuperStreamHost,
 } from '@warren/streams'
 import { z } from 'zod'
+import { effectsOfCommands } from '../effects/command-effects.ts'
 import { logDeletedQueues } from '../node/deleted-queues.ts'
 import { type ActionContext, defineAction, type Outcome, type RequiredAccess, refusal } from '../registry/action.ts'
 import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST, VHOSTS } from '../registry/fields.ts'
@@ -104,18 +105,16 @@ export const deleteSuperStream = defineAction({
     text: 'configure the exchange and its partitions',
   },
   async run(context, superStream) {
-    const { vhost, name } = superStream
     const partitions = partitionsOf(context, superStream)
     if (!partitions.ok) return partitions
-    const outcome = await proposeAll(context, [
-      ...partitions.value.map(
-        ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
-      ),
-      { kind: 'deleteExchange', vhost, name, ifUnused: false },
-    ])
+    const outcome = await proposeAll(context, deletionCommands(superStream, partitions.value))
     const deleted = partitions.value.filter(({ uid }) => context.app.metadata.queueByUid(uid) === undefined)
     logDeletedQueues(context.log, 'super stream deleted', deleted)
     return outcome.ok ? ok(deleted) : outcome
+  },
+  dryRun(context, superStream) {
+    const partitions = partitionsOf(context, superStream)
+    return partitions.ok ? effectsOfCommands(context, deletionCommands(superStream, partitions.value)) : partitions
   },
   commands: [
     {
@@ -272,6 +271,15 @@ function unfinishedTotal({ app }: ActionContext, { vhost, name }: SuperStream, c
 function partitionsOf({ app, user }: ActionContext, { vhost, name }: SuperStream): Outcome<readonly QueueRecord[]> {
   const records = user?.seesVhost(vhost) === false ? undefined : partitionRecords(app.metadata, vhost, name)
   return records === undefined ? refusal('missing', `no super stream '${name}' in vhost '${vhost}'`) : ok(records)
+}
+
+function deletionCommands({ vhost, name }: SuperStream, partitions: readonly QueueRecord[]): readonly Command[] {
+  return [
+    ...partitions.map(
+      ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
+    ),
+    { kind: 'deleteExchange', vhost, name, ifUnused: false },
+  ]
 }
 
 function toCreatePartitions(name: string, keys: readonly string[]): readonly RequiredAccess[] {

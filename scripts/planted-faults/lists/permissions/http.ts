@@ -31,7 +31,7 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/action-endpoint.ts', HTTP, {
     'acts-on-any-queue': ['permittedQueue(call, permission.queue)', 'permittedQueue(call, undefined)'],
     'acts-on-any-exchange': ['if (permission.exchange !== undefined)', 'if (false)'],
-    'acts-on-any-resource': ['permission.resources?.(parsed, call.app.metadata, subject) ?? []', '[]'],
+    'acts-on-any-resource': ['permission.resources?.(parsed, call.app.metadata, queue) ?? []', '[]'],
     'reads-an-exclusive-queue': ["!hasTag(call.caller, 'administrator')", 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/management/src/endpoint/permissions.ts', HTTP, {
@@ -96,6 +96,8 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'lists-the-consumers-of-others': ["seesUser(context, users.get(String(row['channel_name']))) && ", ''],
     'lists-the-consumers-of-any-vhost': ["wanted.has(row['vhost'])", 'true'],
     'opens-the-connection-of-another': ['ok(row) : NOT_OWN', 'ok(row) : ok(row)'],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/access/close-connections.ts', HTTP, {
     'closes-the-connections-of-another': ['user?.isAdministrator === false', 'false'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/streams/stream-clients.ts', HTTP, {
@@ -120,7 +122,7 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/http', 'packages/management/src/routes/user-routes.ts', HTTP, {
     'changes-a-protected-user': ['if (isProtected(call, name)) throw', 'if (false) throw'],
-    'bulk-deletes-a-protected-user': ['!isProtected(call, user)', 'true'],
+    'bulk-deletes-a-protected-user': ['!isProtected(call, name)', 'true'],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/access/own-permissions.ts', HTTP, {
     'shows-the-permissions-in-any-vhost': ['has_access || isMonitor', 'true'],

@@ -130,6 +130,51 @@ test('a lost read permission ends a consumer, and with it an auto-delete queue',
   await expect.poll(async () => (await api.send('GET', '/queues/%2F/auto')).status, SETTLED).toBe(404)
 })
 
+test('an import that lowers a limit names the loss, and its dry run imports nothing', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('imported')
+  await publish(channel, '', 'imported', 300)
+  const cap = { vhost: '/', name: 'cap', pattern: '^imported$', definition: { 'max-length': 10 } }
+  const file = { vhosts: [{ name: 'new' }], queues: [{ vhost: 'new', name: 'q', durable: true }], policies: [cap] }
+
+  const effects = await api.dryRun('POST', '/definitions', file)
+
+  expect(effects.totals.lost).toBe(290)
+  expect([await lengthOf('imported'), (await api.send('GET', '/vhosts/new')).status]).toEqual([300, 404])
+  expect((await api.confirmed(effects, 'POST', '/definitions', file)).status).toBe(204)
+  await expect.poll(() => lengthOf('imported'), SETTLED).toBe(10)
+})
+
+test('the truncation of a stream removes the messages that its dry run counts', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('log', { arguments: { 'x-queue-type': 'stream' } })
+  await publish(channel, '', 'log', 10)
+  const request = ['POST', '/queues/%2F/log/truncate', { offset: 4 }] as const
+
+  const effects = await api.dryRun(...request)
+
+  expect(effects.totals.lost).toBe(4)
+  expect((await api.confirmed(effects, ...request)).json.messages).toBe(4)
+  expect((await api.dryRun('DELETE', '/queues/%2F/log')).totals.lost).toBe(6)
+})
+
+test.each([
+  ['DELETE', '/connections/username/kim', undefined],
+  ['POST', '/users/bulk-delete', { users: ['kim'] }],
+])('%s %s names the connection, and the messages of its exclusive queue', async (...request) => {
+  await addUser('kim')
+  const channel = await openChannel('kim')
+  const { queue } = await channel.assertQueue('', { exclusive: true })
+  await publish(channel, '', queue, 2)
+
+  const effects = await api.dryRun(...request)
+
+  expect(effects).toMatchObject({ totals: { lost: 2 }, connections: [{ user: 'kim' }] })
+  expect(await lengthOf(queue)).toBe(2)
+  expect((await api.confirmed(effects, ...request)).status).toBe(204)
+  await expect.poll(() => lengthOf(queue), SETTLED).toBeUndefined()
+})
+
 test("a dry run needs the action's permission", async () => {
   await addUser('reader', { configure: '', write: '', read: '.*' })
   await api.must('PUT', '/queues/%2F/guarded', {})

@@ -36,7 +36,7 @@ export const STREAM_CLIENT_ROUTES: Resources = {
         await namedConnection(call)
         return closeAtPath(call)
       },
-      { summary: 'Close a stream connection' },
+      { summary: 'Close a stream connection', hasDryRun: true },
     ),
   },
   '/stream/connections/:vhost/:name/publishers': PUBLISHERS,
