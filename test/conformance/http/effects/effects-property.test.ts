@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dryRunClient } from './dry-run-client.ts'
 
-const RUNS = 60
+const RUNS = 80
 const TEST_MS = 300_000
 
 let broker: Broker
@@ -44,6 +44,11 @@ const limited = (max, pattern = '^[ab]$') => ({
 
 /** `V` stands for the name of the vhost, which is also that of its user. A counted action affects no later message. */
 const ACTION = fc.oneof(
+  SOURCE.map((queue) => ({ request: ['DELETE', `/queues/V/${queue}/contents`], isCounted: true })),
+  fc.tuple(SOURCE, fc.constantFrom('all', { first: 4 }), fc.constantFrom({ nowhere: true }, { queue: 'target' })).map(([queue, select, to]) => ({
+    request: ['POST', `/queues/V/${queue}/messages/move`, { select, to }],
+    isCounted: true,
+  })),
   SOURCE.map((queue) => ({ request: ['DELETE', `/queues/V/${queue}`] })),
   fc.tuple(SOURCE, LIMIT).map(([queue, max]) => ({
     request: ['POST', `/queues/V/${queue}/change`, { arguments: { 'x-max-length': max } }],
@@ -88,6 +93,7 @@ async function openWorld(state) {
   }
   const { channel } = guest
   await channel.assertExchange('dlx', 'fanout')
+  await channel.assertQueue('target', { maxLength: 5 })
   await channel.assertQueue('dead')
   await channel.bindQueue('dead', 'dlx', '')
   for (const name of ['a', 'b']) {
@@ -121,11 +127,13 @@ function sumOf(census, isWanted = (_name) => true): number {
 
 /** The messages by their real fate. The target queues start empty. */
 function fatesBetween(before, after) {
+  const isSource = (name) => name === 'a' || name === 'b'
   return {
     lost: sumOf(before) - sumOf(after),
     dead_lettered: after.dead ?? 0,
     retained: sumOf(after, (name) => name.startsWith('amq.dropped.')),
-    moved: after.target ?? 0,
+    // The target's limit may have dropped some of the moved messages.
+    moved: after.target > 0 ? sumOf(before, isSource) - sumOf(after, isSource) : 0,
   }
 }
 
@@ -198,12 +206,14 @@ test('with concurrent publishers, an action never exceeds what was confirmed', {
     statuses.add(status === 409 ? 'refused' : 'done')
 
     const expected = { ...before, [queue]: before[queue] + racing }
-    if (status === 409) {
+    if (status === 409 && !action.isCounted) {
       expect(json.effects.confirmation).not.toBe(effects.confirmation)
       await expect.poll(world.census, SETTLED).toEqual(expected)
       return
     }
     expect(status).toBeLessThan(300)
+    const isRunning = async () => (await api.must('GET', '/jobs')).some(({ state }) => state === 'running')
+    await expect.poll(isRunning, SETTLED).toBe(false)
     const after = await world.census()
     for (const name of ['a', 'b', 'private']) {
       const confirmed = effects.messages
