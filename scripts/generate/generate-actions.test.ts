@@ -6,7 +6,7 @@ import { HAND_WRITTEN_COMMANDS } from '../../packages/control/src/control-comman
 import { ACTION_SPECS } from '../../packages/ctl/src/commands/actions/action-specs.ts'
 import { HAND_WRITTEN_SPECS } from '../../packages/ctl/src/commands/command-table.ts'
 import { SIGN_IN_ROUTES } from '../../packages/management/src/access/sign-in.ts'
-import { HAND_WRITTEN_ROUTES } from '../../packages/management/src/route-table.ts'
+import { HAND_WRITTEN_ROUTES, RESOURCES } from '../../packages/management/src/route-table.ts'
 import { ACTIONS } from '../../packages/operations/src/index.ts'
 
 const ENDPOINTS_MAX = 167
@@ -190,4 +190,14 @@ test('every hand-written command is listed with a reason', () => {
   const names = [...new Set([...onNode, ...HAND_WRITTEN_SPECS.map(({ name }) => name)])].sort()
   expect(names).toEqual(listed(COMMANDS, /\s+/))
   expect(names.length).toBeLessThanOrEqual(COMMANDS_MAX)
+})
+
+test('every route of an action that can destroy messages or access has a dry run', () => {
+  const destroying = new Set(ACTIONS.filter(({ destroys }) => destroys === true).map(({ name }) => name))
+  const without = Object.entries(RESOURCES).flatMap(([path, resource]) =>
+    Object.entries(resource)
+      .filter(([, { action, hasDryRun }]) => destroying.has(action) && hasDryRun !== true)
+      .map(([method]) => `${method} ${path}`),
+  )
+  expect(without).toEqual([])
 })

@@ -67,7 +67,9 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
   const effects = JSON.parse(await current.mustCtl('delete_queue', 'on-released', '--dry-run', '--formatter', 'json'))
   expect(effects).toMatchObject({ totals: { lost: 2 }, unknown: [] })
   expect((await askReleased('--dry-run')).stderr).toContain("'checked:delete_queue' not found")
-  expect((await askReleased('--confirmation', effects.confirmation)).stderr).toContain("'checked:delete_queue' not found")
+  expect((await askReleased('--confirmation', effects.confirmation)).stderr).toContain(
+    "'checked:delete_queue' not found",
+  )
   await current.mustCtl('delete_queue', 'on-released', '--confirmation', effects.confirmation)
 
   await current.mustCtl('rebalance', 'all', '--repair')

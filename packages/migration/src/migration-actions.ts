@@ -48,6 +48,7 @@ export const statusStep = defineAction({
   name: 'migrationStatus',
   summary: 'Get the status of the migration',
   input: z.object({ 'if-any': FLAG }),
+  destroys: false,
   permission,
   async run(context, input): Promise<Outcome<MigrationStatus | null>> {
     if (input['if-any'] && migrationOf(context.app.metadata) === undefined) return ok(null)
@@ -60,6 +61,7 @@ export const planStep = defineAction({
   name: 'planMigration',
   summary: 'Plan a migration without starting it',
   input: REQUEST,
+  destroys: false,
   permission,
   async run(context, { definitions, vhost = '/', ...input }): Promise<Outcome<{ readonly plan: MigrationPlan }>> {
     if (definitions !== undefined)
@@ -77,6 +79,7 @@ export const startStep = defineAction({
   name: 'startMigration',
   summary: 'Start a migration from or to RabbitMQ',
   input: REQUEST,
+  destroys: false,
   permission,
   async run(context, { definitions, vhost = '/', ...input }) {
     const started = await (definitions === undefined
@@ -90,6 +93,7 @@ export const startStep = defineAction({
 export const verifyStep = defineAction({
   name: 'verifyMigration',
   summary: 'Verify the migration',
+  destroys: false,
   permission,
   run: async (context) => inProgress(context, await verifyMigration(context)),
   route: { ...ROUTE, at: 'GET /migration/verification' },
@@ -99,6 +103,7 @@ export const finishStep = defineAction({
   name: 'finishMigration',
   summary: 'Finish the migration',
   input: z.object({ force: FLAG, 'ignore-uncounted-delayed': FLAG }),
+  destroys: false,
   permission,
   async run(context, { force: isForced, 'ignore-uncounted-delayed': ignoresUncountedDelayed }) {
     if (migrationOf(context.app.metadata) === undefined) return refusal('missing', NO_MIGRATION)

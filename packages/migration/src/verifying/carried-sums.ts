@@ -44,6 +44,7 @@ const COUNTS = ['confirmed', 'counted', 'open', 'doubtful', 'consumed', 'expired
 export const carriedByNode = defineAction({
   name: 'carried',
   summary: "Count the messages that a node's shovels have moved",
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'allNodes',
   async run(place) {

@@ -40,6 +40,7 @@ export const findBodies = defineQueueAction({
     /** Search from the oldest message, not only around the time of arrival. */
     isThorough: z.boolean(),
   }),
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'queueLeader',
   async run({ app }, { samples, isThorough }, uid) {

@@ -21,6 +21,7 @@ const OF_USER = {
 export const listUsers = defineAction({
   name: 'listUsers',
   summary: 'List users',
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }) => ok([...app.metadata.users()]),
   commands: [
@@ -45,6 +46,7 @@ export const listPermissions = defineAction({
   name: 'listPermissions',
   summary: 'List permissions',
   input: SELECTION,
+  destroys: false,
   permission: { tag: 'administrator' },
   run: (place, selection) => selected(place, place.app.metadata.permissions(), selection),
   commands: [
@@ -69,6 +71,7 @@ export const listTopicPermissions = defineAction({
   name: 'listTopicPermissions',
   summary: 'List topic permissions',
   input: SELECTION,
+  destroys: false,
   permission: { tag: 'administrator' },
   run: (place, selection) => selected(place, place.app.metadata.topicPermissions(), selection),
   commands: [

@@ -43,6 +43,7 @@ export const closeConnections = defineAction({
     /** Logs a connection whose node does not respond, and continues. */
     skipsFailures: z.boolean().default(false),
   }),
+  destroys: true,
   permission: { tag: 'management' },
   async run(context, { reason, limit, delayMs, skipsFailures, ...selection }): Promise<Outcome<{ closed: number }>> {
     const rows = await permitted(context, selection, limit)

@@ -24,6 +24,7 @@ const NO_NAME = new Set(['', '^$'])
 export const listOwnPermissions = defineAction({
   name: 'listOwnPermissions',
   summary: 'List your permissions in each virtual host',
+  destroys: false,
   permission: { tag: 'management' },
   run({ app: { metadata }, user }) {
     const { principal, isMonitor, seesVhost } = present(user)
@@ -53,6 +54,7 @@ function showPermissions(kind: 'queue' | 'exchange', noun: string) {
     name: `${kind}Permissions`,
     summary: `Get your permissions on ${noun}`,
     input: z.object({ vhost: VHOST, name: z.string() }),
+    destroys: false,
     permission: { tag: 'management' },
     async run(context, { vhost, name }) {
       const own = await grantedOn(context, { vhost, kind, name: kind === 'queue' ? name : exchangeName(name) })

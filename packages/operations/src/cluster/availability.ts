@@ -20,6 +20,7 @@ export type Availability = {
 export const showAvailability = defineAction({
   name: 'showAvailability',
   summary: 'Get the nodes that lists and totals omit, and whether this node has the metadata quorum',
+  destroys: false,
   permission: { tag: 'management' },
   async run(place) {
     const { answers } = await runOnAllNodes(place, nodeView, {}, RESPONSE_TIMEOUT_MS)

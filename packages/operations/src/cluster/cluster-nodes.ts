@@ -10,6 +10,7 @@ import { runOnAllNodes, runOnNode } from '../registry/run-action.ts'
 export const nodeSnapshot = defineAction({
   name: 'node',
   summary: "Get a node's process state",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ node }) => ok(node.snapshot()),
@@ -18,6 +19,7 @@ export const nodeSnapshot = defineAction({
 export const nodeTotals = defineAction({
   name: 'totals',
   summary: "Get a node's counters",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.totals()),
@@ -26,6 +28,7 @@ export const nodeTotals = defineAction({
 export const resetLoginCounts = defineAction({
   name: 'forgetLogins',
   summary: "Reset a node's authentication counters",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'namedNode',
   run: ({ app }) => ok(app.forgetLogins()),
@@ -34,6 +37,7 @@ export const resetLoginCounts = defineAction({
 export const checkResources = defineAction({
   name: 'checkResources',
   summary: "Compare a node's memory and disk use with the limits",
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: async ({ app }) => ok(await app.checkResources()),
@@ -44,6 +48,7 @@ export const takeCookieStep = defineAction({
   name: 'cookie',
   summary: 'Take one step of an Erlang cookie rotation',
   input: z.object({ step: z.enum(['expect', 'use', 'settle', 'giveUp']), sealed: z.string() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: ({ node }, { step, sealed }) => ok(node.cookie.take(step, sealed) ?? null),

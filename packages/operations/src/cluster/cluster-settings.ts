@@ -21,6 +21,7 @@ export const setClusterName = defineAction({
   name: 'setClusterName',
   summary: 'Set the cluster name',
   input: z.object({ name: z.string() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }, { name }) => app.propose({ kind: 'setClusterName', name }),
   commands: [
@@ -39,6 +40,7 @@ export const enableFeatureFlag = defineAction({
   name: 'enableFeatureFlag',
   summary: 'Enable a feature flag, or all',
   input: z.object({ name: z.string() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run({ app, log }, { name }) {
     if (name === COMPATIBILITY_FLAG.name) return ok(undefined)
@@ -75,6 +77,7 @@ export const enableFeatureFlag = defineAction({
 export const listFeatureFlags = defineAction({
   name: 'listFeatureFlags',
   summary: 'List feature flags',
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }) =>
     ok(

@@ -135,6 +135,7 @@ export async function clusterFacts(place: Place, sees?: (vhost: VhostName) => bo
 export const nodeView = defineAction({
   name: 'view',
   summary: "Get a node's view of the cluster",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.view()),
@@ -218,6 +219,7 @@ function stateOf(snapshot: NodeSnapshot | undefined): Json {
 export const showCluster = defineAction({
   name: 'showCluster',
   summary: 'Get the state of the cluster as each node sees it',
+  destroys: false,
   permission: { tag: 'monitoring' },
   run: async (context) => ok(await clusterFacts(context, (vhost) => seesVhost(context, vhost))),
   route: { at: 'GET /cluster', section: 'Cluster and nodes', responds: 'json' },

@@ -161,6 +161,7 @@ export type Alarm = {
 export const listAlarms = defineAction({
   name: 'listAlarms',
   summary: 'List resource alarms',
+  destroys: false,
   permission: { tag: 'management' },
   async run(place) {
     // A node that does not respond adds a warning, because it may have an alarm.
@@ -182,6 +183,7 @@ export const listAlarms = defineAction({
 export const localHealth = defineAction({
   name: 'localHealth',
   summary: "List this node's alarms and listeners",
+  destroys: false,
   permission: { tag: 'management' },
   async run(place) {
     const snapshot = place.node.snapshot()
@@ -194,6 +196,7 @@ export const listCriticalQueues = defineAction({
   name: 'listCriticalQueues',
   summary: 'List the queues that would lose their quorum, or their only in-sync replica, if this node stopped',
   input: z.object({ type: z.enum(['mirrored', 'quorum']) }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(place, { type }) {
     const { metadata } = place.app
@@ -205,6 +208,7 @@ export const listCriticalQueues = defineAction({
 export const checkZones = defineAction({
   name: 'checkZones',
   summary: 'Check that the cluster would survive the loss of each zone',
+  destroys: false,
   permission: { tag: 'management' },
   async run({ app }) {
     const barrier = await app.barrier()
@@ -220,6 +224,7 @@ export const listLeaderlessQueues = defineAction({
   name: 'listLeaderlessQueues',
   summary: 'Check that quorum queues have a leader',
   input: z.object({ vhosts: VHOSTS.optional(), includesMinority: z.boolean().default(false) }),
+  destroys: false,
   permission: { tag: 'management' },
   run(place, { vhosts, includesMinority }) {
     const members = membersOf(place)

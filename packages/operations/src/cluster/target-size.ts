@@ -22,6 +22,7 @@ export const checkTargetSize = defineAction({
   name: 'checkTargetSize',
   summary: 'Exits with a non-zero code if the cluster has fewer members than its target size',
   input: z.object({}),
+  destroys: false,
   permission: { tag: 'management' },
   run({ node }) {
     const shortfall = targetSizeShortfall(node)

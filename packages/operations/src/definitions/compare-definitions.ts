@@ -52,6 +52,7 @@ export const compareDocument = defineAction({
   name: 'compareDocument',
   summary: 'Compare definitions with the current ones, without importing them',
   input: DEFINITIONS_INPUT,
+  destroys: false,
   permission: { tag: 'administrator' },
   run: async (context, { document, vhost }) =>
     ok(await compareDefinitions(context, document, optionsOf(context, vhost))),

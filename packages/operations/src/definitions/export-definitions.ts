@@ -44,6 +44,7 @@ export const exportDefinitions = defineAction({
   name: 'exportDefinitions',
   summary: 'Export definitions',
   input: z.object({ vhost: VHOST.optional() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app, node }, { vhost }) =>
     vhost !== undefined && app.metadata.vhost(vhost) === undefined

@@ -59,6 +59,7 @@ export const importDocument = defineAction({
   name: 'importDocument',
   summary: 'Import definitions',
   input: DEFINITIONS_INPUT,
+  destroys: true,
   permission: { tag: 'administrator' },
   run: (context, { document, vhost }) => importAs(context, document, optionsOf(context, vhost)),
   async dryRun(context, { document, vhost }) {

@@ -21,6 +21,7 @@ export const checkNodeRemoval = defineAction({
   name: 'checkNodeRemoval',
   summary: 'Show the effects of removing a node with forget_cluster_node',
   input: z.object({ node: z.string() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   async run(context, { node }): Promise<Outcome<Effects>> {
     const member = [...context.app.metadata.allMembers()].find(({ name }) => name === node)

@@ -193,6 +193,7 @@ export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord
 export const diagnosis = defineQueueAction({
   name: 'diagnosis',
   summary: 'Explain why a queue is growing',
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, _input, queue): Promise<Outcome<readonly ListedFinding[]>> {
     const found = await diagnoseQueue(context, queue, (user) => seesUser(context, user))
@@ -220,6 +221,7 @@ export const diagnosis = defineQueueAction({
 export const flowOfQueue = defineQueueAction({
   name: 'findings',
   summary: "Analyse a queue's recent rates on its leader",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'queueLeader',
   run({ app }, _input, uid) {
@@ -232,6 +234,7 @@ export const workersOfQueue = defineAction({
   name: 'workerFindings',
   summary: "List the problems of a queue's consumers and publishers on a node",
   input: z.object({ uid: QUEUE_UID }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run(place, { uid }) {
@@ -245,6 +248,7 @@ export const workersOfQueue = defineAction({
 export const findingsOnNode = defineAction({
   name: 'attention',
   summary: "List the problems of a node's queues, shovels and federation links",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   async run(place) {
@@ -266,6 +270,7 @@ export const listFindings = defineAction({
     vhost: VHOST.optional(),
     includesMuted: z.boolean().default(false).describe('Also list muted findings'),
   }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost, includesMuted }) {
     const { user } = context

@@ -98,6 +98,7 @@ export const muteFinding = defineAction({
     vhost: VHOST.default('/' as VhostName).describe('The virtual host of a queue, policy, shovel or federation link'),
     muted: z.boolean(),
   }),
+  destroys: false,
   permission: { tag: 'policymaker' },
   async run(context, { code: given, name, vhost, muted }) {
     const { app, user } = context

@@ -19,6 +19,7 @@ export const lastSizesOnNode = defineAction({
   name: 'lastQueueSizes',
   summary: 'Get the last sizes of queues that a node has measured',
   input: z.object({ uids: z.array(QUEUE_UID).readonly() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }, { uids }) => ok(uids.map((uid) => app.lastSizes.get(uid) ?? null)),
@@ -68,6 +69,7 @@ export const listUnavailableQueues = defineAction({
   name: 'listUnavailableQueues',
   summary: 'List the queues that are unavailable because a node is down, with their last known sizes',
   input: z.object({ node: z.string() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   async run(context, { node }) {
     const member = memberNamed(context, node)

@@ -75,6 +75,7 @@ export const listApplications = defineAction({
   name: 'listApplications',
   summary: 'List connections grouped by application',
   input: z.object({ vhost: VHOST.optional() }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost }) {
     const { rows, warnings } = await gatherRows(context, { what: 'connections', columns: COLUMNS })

@@ -43,6 +43,7 @@ export const listClients = defineAction({
     vhost: z.string().optional(),
     isLocal: z.boolean().default(false),
   }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost, isLocal, ...query }) {
     const { rows, warnings } = await rowsOf(context, query, isLocal)
@@ -66,6 +67,7 @@ export const showClient = defineAction({
   name: 'showClient',
   summary: 'Get a connection or a channel',
   input: z.object({ what: WHAT, name: z.string() }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { what, name }): Promise<Outcome<Row>> {
     const columns = Object.keys(what === 'connections' ? CONNECTION_COLUMNS : CHANNEL_COLUMNS)
@@ -80,6 +82,7 @@ export const listConsumers = defineAction({
   name: 'listConsumers',
   summary: 'List consumers',
   input: z.object({ vhosts: VHOSTS, columns: STRINGS }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhosts, columns }) {
     const { rows, warnings } = await gatherRows(context, { what: 'consumers', columns: [...columns, 'vhost'] })

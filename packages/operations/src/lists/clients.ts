@@ -239,6 +239,7 @@ export const listRows = defineAction({
   name: 'list',
   summary: "List a node's connections, channels, consumers or counters",
   input: LIST_QUERY,
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: async (place, query) => ok(await localRows(place, query)),
@@ -248,6 +249,7 @@ export const closeConnection = defineAction({
   name: 'closeConnection',
   summary: 'Close a connection',
   input: z.object({ incarnation: z.number(), serial: z.number(), reason: z.string() }),
+  destroys: 'asStep',
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: ({ app }, { incarnation, serial, reason }) =>
@@ -259,6 +261,7 @@ export const listSessions = defineAction({
   name: 'listSessions',
   summary: 'List the sessions and links of a connection',
   input: z.object({ incarnation: z.number(), serial: z.number() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'namedNode',
   run: ({ app }, { incarnation, serial }) =>

@@ -15,6 +15,7 @@ export const listQueues = defineAction({
   name: 'listQueues',
   summary: 'List queues',
   input: SELECTION,
+  destroys: false,
   permission: { tag: 'management' },
   run: async ({ app: { metadata } }, { vhosts, isSorted }) =>
     ok(isSorted ? await sortedQueues(metadata, vhosts) : vhosts.flatMap((vhost) => [...metadata.queues(vhost)])),
@@ -24,6 +25,7 @@ export const listExchanges = defineAction({
   name: 'listExchanges',
   summary: 'List exchanges',
   input: SELECTION,
+  destroys: false,
   permission: { tag: 'management' },
   run({ app }, { vhosts, isSorted }) {
     const exchanges = vhosts.flatMap((vhost) => [...app.metadata.exchanges(vhost)])
@@ -36,6 +38,7 @@ export const listBindings = defineAction({
   name: 'listBindings',
   summary: 'List bindings',
   input: z.object({ vhosts: VHOSTS }),
+  destroys: false,
   permission: { tag: 'management' },
   run: ({ app: { metadata } }, { vhosts }) =>
     ok(

@@ -108,6 +108,7 @@ export const workloadOnNode = defineAction({
   name: 'workload',
   summary: 'List the vhosts and connections that keep a node busy',
   input: z.object({ owner: OWNER.optional() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: (place, { owner }) => ok(localWorkload(place, owner)),
@@ -117,6 +118,7 @@ export const listWorkload = defineAction({
   name: 'listWorkload',
   summary: 'List the vhosts and connections that keep each node busy',
   input: z.object({ nodeName: z.string().optional().describe('Only the workload of this node') }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { nodeName }): Promise<Outcome<Workload>> {
     const input = ownerOf(context)

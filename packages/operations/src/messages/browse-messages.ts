@@ -109,6 +109,7 @@ export const browseMessages = defineQueueAction({
     count: z.number().default(COUNT_DEFAULT),
     isBackwards: z.boolean(),
   }),
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   run(place, { from, truncate = LIST_BYTES, contains, ...query }, queue) {
     if (query.count < 1 || query.count > MESSAGES_MAX)
@@ -149,6 +150,7 @@ export const showMessage = defineQueueAction({
   name: 'showMessage',
   summary: 'Get one message without consuming it',
   input: z.object({ ...PAYLOAD_FORM, index: z.int() }),
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   async run(place, { index, truncate = BODY_BYTES_MAX, isBase64 }, queue) {
     const bytesMax = Math.min(truncate, BODY_BYTES_MAX)
@@ -176,6 +178,7 @@ export const readMessages = defineQueueAction({
   name: 'messages',
   summary: "Read a page of messages on the queue's leader",
   input: MESSAGES_QUERY,
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run(place, query, uid) {
@@ -191,6 +194,7 @@ export const readMessageBody = defineQueueAction({
   name: 'messageBody',
   summary: "Read a part of a message's body",
   input: z.object({ index: z.number(), from: z.number(), bytesMax: z.number().default(BODY_BYTES_MAX) }),
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run(place, { index, ...part }, uid) {
@@ -212,6 +216,7 @@ export const findHolders = defineAction({
   name: 'holders',
   summary: 'Find the consumers that have not acknowledged these messages',
   input: z.object({ uid: QUEUE_UID, indexes: z.array(z.number()) }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app }, { uid, indexes }) {

@@ -22,6 +22,7 @@ export type DamagedRow = {
 export const damagedOnNode = defineAction({
   name: 'damaged',
   summary: 'List the damaged messages of the queues that a node leads',
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app }) {
@@ -38,6 +39,7 @@ export const damagedOnNode = defineAction({
 export const forgetDamaged = defineQueueAction({
   name: 'forgetDamaged',
   summary: 'Clear the list of damaged messages of a queue',
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.forgetLost() ?? 0),
@@ -56,6 +58,7 @@ export const forgetDamaged = defineQueueAction({
 export const listDamaged = defineAction({
   name: 'listDamaged',
   summary: 'List messages damaged on disk',
+  destroys: false,
   permission: { tag: 'management' },
   async run(context) {
     const { answers, warnings } = await runOnAllNodes(context, damagedOnNode, {})
@@ -77,6 +80,7 @@ export const listDamaged = defineAction({
 export const listDamagedOfQueue = defineQueueAction({
   name: 'listDamagedOfQueue',
   summary: 'List the damaged messages of a queue',
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, _input, { vhost, name }) {
     const { answers } = await runOnAllNodes(context, damagedOnNode, {})

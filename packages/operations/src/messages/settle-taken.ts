@@ -31,6 +31,7 @@ export const settleTakenBatch = defineAction({
   name: 'settleTaken',
   summary: 'Acknowledge, requeue or reject taken messages',
   input: z.object({ token: z.string(), user: z.string(), answer: ANSWER }),
+  destroys: false,
   permission: { tag: 'management' },
   runsOn: 'namedNode',
   run: async ({ app }, { token, user, answer }) => ok(await app.taken.settle(token, user, answer)),
@@ -40,6 +41,7 @@ export const settleTaken = defineAction({
   name: 'settleTakenMessages',
   summary: 'Settle fetched messages; an empty body acknowledges all',
   input: z.object({ token: z.string(), answer: ANSWER }),
+  destroys: false,
   permission: { tag: 'management' },
   run: (context, { token, answer }) => settle(context, token, answer),
   route: {
@@ -60,6 +62,7 @@ export const requeueTaken = defineAction({
   name: 'requeueTaken',
   summary: 'Requeue fetched messages',
   input: z.object({ token: z.string() }),
+  destroys: false,
   permission: { tag: 'management' },
   run: (context, { token }) => settle(context, token, { ack: [], requeue: 'all', reject: [] }),
   route: { at: 'DELETE /taken/:token', section: 'Messages', responds: 'json' },

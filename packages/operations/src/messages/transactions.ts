@@ -68,6 +68,7 @@ export const listTransactions = defineQueueAction({
   name: 'listTransactions',
   summary: 'List the pending transactions of an exchange, oldest first',
   input: LIST_INPUT,
+  destroys: false,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: transactionQueue,
   runsOn: 'queueLeader',
@@ -114,6 +115,7 @@ export const transactionOnLeader = defineQueueAction({
   name: 'transactionOnLeader',
   summary: "Read a transaction on the leader of its exchange's queue",
   input: SHOW_INPUT,
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run({ app }, { id }, uid): Promise<Outcome<TransactionView | null>> {
@@ -135,6 +137,7 @@ export const showTransaction = defineQueueAction({
   name: 'showTransaction',
   summary: 'Show the messages of a pending transaction, or its decision',
   input: SHOW_INPUT,
+  destroys: false,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: transactionQueue,
   async run(context, input, queue): Promise<Outcome<TransactionView>> {
@@ -161,6 +164,7 @@ export const decideOnLeader = defineQueueAction({
   name: 'decideOnLeader',
   summary: "Decide a transaction on the leader of its exchange's queue",
   input: DECIDE_INPUT,
+  destroys: 'asStep',
   permission: { tag: 'management', queue: 'write' },
   runsOn: 'queueLeader',
   async run({ app }, { id, outcome }, uid): Promise<Outcome<string | null>> {
@@ -178,6 +182,7 @@ export const decideTransaction = defineQueueAction({
   summary: 'Commit or roll back a pending transaction',
   input: DECIDE_INPUT,
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'management', exchange: 'write' },
   queueOf: transactionQueue,
   async run(context, input, queue): Promise<Outcome<null>> {

@@ -27,6 +27,7 @@ export const countMove = defineQueueAction({
   name: 'countMove',
   summary: "Count the messages of a move on the queue's leader",
   input: MOVE_ORDER,
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run({ app }, order, uid): Promise<Outcome<Counted>> {

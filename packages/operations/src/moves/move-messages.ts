@@ -54,6 +54,7 @@ export const moveMessages = defineQueueAction({
   summary: 'Start a job that moves, copies or deletes messages',
   input: MOVE_INPUT,
   changesMessages: true,
+  destroys: true,
   permission: {
     tag: 'management',
     queue: 'read',
@@ -112,6 +113,7 @@ export const startMove = defineQueueAction({
   summary: "Start a job on the queue's leader",
   input: MOVE_ORDER,
   changesMessages: true,
+  destroys: 'asStep',
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: async (place, order, uid) => ok(await startJob(place, order, uid)),
@@ -206,6 +208,7 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
 export const jobsOnNode = defineAction({
   name: 'jobs',
   summary: "List a node's jobs",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.jobs.list()),
@@ -215,6 +218,7 @@ export const stopJobOnNode = defineAction({
   name: 'stopJob',
   summary: 'Stop a job',
   input: z.object({ id: z.string() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: ({ app }, { id }) => ok(app.jobs.stop(id)),
@@ -244,6 +248,7 @@ export function jobShortfall(job: JobFacts, select: MoveSelection): readonly str
 export const listJobs = defineAction({
   name: 'listJobs',
   summary: 'List jobs',
+  destroys: false,
   permission: { tag: 'management' },
   run: async (context) => ok(await visibleJobs(context)),
   route: { at: 'GET /jobs', section: 'Messages', responds: 'paged' },
@@ -267,6 +272,7 @@ export const showJob = defineAction({
   name: 'showJob',
   summary: 'Get a job',
   input: z.object({ id: z.string() }),
+  destroys: false,
   permission: { tag: 'management' },
   run: (context, { id }) => visibleJob(context, id),
   route: { at: 'GET /jobs/:id', section: 'Messages', responds: 'json', hasPlainNotFound: true },
@@ -276,6 +282,7 @@ export const stopJob = defineAction({
   name: 'stopClusterJob',
   summary: 'Stop a job',
   input: z.object({ id: z.string() }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { id }): Promise<Outcome<void>> {
     const { user } = context

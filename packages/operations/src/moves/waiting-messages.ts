@@ -92,6 +92,7 @@ export const restoreDropped = defineQueueAction({
   summary: 'Restore retained dropped messages to their queue',
   input: JOB_INPUT,
   changesMessages: true,
+  destroys: true,
   permission: {
     tag: 'management',
     queue: 'read',
@@ -122,6 +123,7 @@ export const endRetryDelays = defineQueueAction({
   name: 'endPauses', // The name is sent to other nodes, so it must not change.
   summary: 'End the retry delay of all delayed messages in a queue',
   changesMessages: true,
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, _input, uid) => ok(app.leaderQueue(uid)?.endRetryDelays() ?? 0),
@@ -156,6 +158,7 @@ export const listDropped = defineAction({
   name: 'listDropped',
   summary: 'List retained dropped messages',
   input: z.object({ vhosts: VHOSTS }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhosts }) {
     const queues = vhosts.toSorted().flatMap((vhost) => {
@@ -188,6 +191,7 @@ export const browseScheduled = defineQueueAction({
   name: 'browseScheduled',
   summary: 'Browse the scheduled messages of a delayed exchange',
   input: browseMessages.input,
+  destroys: false,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: scheduleQueue,
   run: (context, input, queue) => runOnQueue(context, browseMessages, queue, input),
@@ -217,6 +221,7 @@ export const cancelScheduled = defineQueueAction({
   summary: 'Cancel scheduled messages',
   input: JOB_INPUT,
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'management', exchange: 'read' },
   queueOf: scheduleQueue,
   dryRun: (context, input, queue) => dryRunOfMove(context, cancelling(input), queue),

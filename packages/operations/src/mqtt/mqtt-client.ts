@@ -45,6 +45,7 @@ export const mqttClientOnNode = defineAction({
   name: 'mqttClientOnNode',
   summary: "Get a node's knowledge of an MQTT client",
   input: CLIENT,
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }, { vhost, clientId }) =>
@@ -56,6 +57,7 @@ export const showMqttSession = defineAction({
   name: 'showMqttSession',
   summary: "Get an MQTT client's subscriptions, undelivered messages and last disconnect",
   input: CLIENT,
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost, clientId }) {
     const mqtt = mqttOf(context.app, vhost)

@@ -44,6 +44,7 @@ export const listMqttRetained = defineAction({
   name: 'listMqttRetained',
   summary: 'List retained MQTT messages',
   input: z.object({ vhosts: VHOSTS, filter: FILTER.optional().describe('An MQTT topic filter') }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run({ app }, { vhosts, filter }) {
     const rows: MqttRetainedRow[] = []
@@ -91,6 +92,7 @@ export const showMqttRetained = defineAction({
   name: 'showMqttRetained',
   summary: 'Get the retained MQTT message of a topic',
   input: showMessage.input.omit({ index: true }).extend({ vhost: VHOST, topic: TOPIC }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run(context, { vhost, topic, ...form }) {
     const listed = await askRetained(context.app, vhost, topic, false)
@@ -126,6 +128,7 @@ export const deleteMqttRetained = defineAction({
   summary: 'Delete the retained MQTT messages that match a topic filter',
   input: z.object({ vhost: VHOST, filter: FILTER }),
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'administrator' },
   async run({ app }, { vhost, filter }) {
     const deleted = await askRetained(app, vhost, filter, true)

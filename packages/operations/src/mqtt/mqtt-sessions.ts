@@ -47,6 +47,7 @@ export const mqttSessionsOnNode = defineAction({
   name: 'mqttSessionsOnNode',
   summary: 'List the MQTT sessions whose clients are connected to a node',
   input: z.object({ vhosts: VHOSTS, search: SEARCH.optional() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app, node }, { vhosts, search }) {
@@ -64,6 +65,7 @@ export const listMqttSessions = defineAction({
   name: 'listMqttSessions',
   summary: 'List MQTT sessions',
   input: SEARCH.extend({ vhosts: VHOSTS }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhosts, ...given }) {
     const { app, user } = context
@@ -118,6 +120,7 @@ export const deleteMqttSession = defineAction({
   summary: 'Disconnect an MQTT client and delete its session',
   input: z.object({ vhost: VHOST, clientId: z.string() }),
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost, clientId }) =>
     askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),

@@ -144,6 +144,7 @@ export const setParameter = defineAction({
   name: 'setParameter',
   summary: 'Set a runtime parameter',
   input: z.object({ ...PARAMETER, value: JSON_VALUE }),
+  destroys: true,
   permission: { tag: 'policymaker' },
   run(context, parameter) {
     const command = settingCommand(context, parameter)
@@ -172,6 +173,7 @@ export const setGlobalParameter = defineAction({
   name: 'setGlobalParameter',
   summary: 'Set a global parameter',
   input: z.object({ name: z.string(), value: JSON_VALUE }),
+  destroys: false,
   permission: { tag: 'policymaker' },
   run: ({ app, user }, { name, value }) =>
     muteRefusal(user, name) ??
@@ -195,6 +197,7 @@ export const clearParameter = defineAction({
   name: 'clearParameter',
   summary: 'Delete a runtime parameter',
   input: z.object(PARAMETER),
+  destroys: true,
   permission: { tag: 'policymaker' },
   async run({ app, user }, parameter) {
     const problem = parameter.component === '' ? muteRefusal(user, parameter.name) : undefined

@@ -68,6 +68,7 @@ export const setLimits = defineAction({
   name: 'setLimits',
   summary: 'Set the limits of a virtual host or user',
   input: z.object({ owner: OWNER, limits: JSON_VALUE }),
+  destroys: true,
   permission: { tag: 'administrator' },
   run({ app }, { owner, limits }) {
     const command = settingCommand(app.metadata, owner, limits)
@@ -111,6 +112,7 @@ export const clearLimits = defineAction({
   name: 'clearLimits',
   summary: 'Clear one or all limits of a virtual host or user',
   input: z.object({ owner: OWNER, limit: z.string().optional() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }, { owner, limit }) => app.propose(clearingCommand(app.metadata, owner, limit)),
   dryRun: (context, { owner, limit }) =>
@@ -270,6 +272,7 @@ function numberOf(value: Json | undefined): number {
 export const listLimits = defineAction({
   name: 'listLimits',
   summary: 'Lists the limits of all virtual hosts and users with their usage, highest usage first',
+  destroys: false,
   permission: { tag: 'administrator' },
   run: async (place) => ok(await limitRows(place)),
   commands: [
@@ -287,6 +290,7 @@ export const listVhostUsage = defineAction({
   name: 'listVhostUsage',
   summary: 'List virtual host limits and their usage',
   input: z.object({ vhosts: VHOSTS }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(place, { vhosts }) {
     const { usages } = await limitUsages(place, 'vhost', vhosts)
@@ -299,6 +303,7 @@ export const listUserUsage = defineAction({
   name: 'listUserUsage',
   summary: 'List user limits and their usage',
   input: z.object({ user: USER.optional() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run(place, { user }) {
     const { metadata } = place.app

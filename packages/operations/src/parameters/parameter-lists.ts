@@ -36,6 +36,7 @@ export const listPolicies = defineAction({
   name: 'listPolicies',
   summary: 'List policies',
   input: IN_VHOSTS,
+  destroys: false,
   permission: { tag: 'management' },
   run: (place, { vhosts }) => policiesIn(place, 'policies', vhosts),
   commands: [
@@ -52,6 +53,7 @@ export const listOperatorPolicies = defineAction({
   name: 'listOperatorPolicies',
   summary: 'List operator policies',
   input: IN_VHOSTS,
+  destroys: false,
   permission: { tag: 'management' },
   run: (place, { vhosts }) => policiesIn(place, 'operatorPolicies', vhosts),
   commands: [
@@ -105,6 +107,7 @@ export const listParameters = defineAction({
   name: 'listParameters',
   summary: 'List runtime parameters',
   input: IN_VHOSTS,
+  destroys: false,
   permission: { tag: 'policymaker' },
   run(place, { vhosts }): Outcome<readonly ParameterRecord[]> {
     const known = knownVhosts(place, vhosts)
@@ -133,6 +136,7 @@ function parameterRows(parameters: readonly ParameterRecord[]): CommandRows {
 export const listGlobalParameters = defineAction({
   name: 'listGlobalParameters',
   summary: 'List global parameters',
+  destroys: false,
   permission: { tag: 'policymaker' },
   run: ({ app }) =>
     ok(
@@ -157,6 +161,7 @@ export const listVhostLimits = defineAction({
   name: 'listVhostLimits',
   summary: 'List virtual host limits',
   input: IN_VHOSTS,
+  destroys: false,
   permission: { tag: 'management' },
   run: (place, { vhosts }) => ok(configuredLimits(place, 'vhost', vhosts)),
 })
@@ -165,6 +170,7 @@ export const listUserLimits = defineAction({
   name: 'listUserLimits',
   summary: 'List user limits',
   input: z.object({ user: USER.optional() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run(place, { user }): Outcome<ReturnType<typeof configuredLimits>> {
     const { metadata } = place.app

@@ -31,6 +31,7 @@ export const setPolicy = defineAction({
   name: 'setPolicy',
   summary: 'Set a policy',
   input: POLICY_RULE,
+  destroys: true,
   permission: { tag: 'policymaker' },
   run: (place, rule) => set(place, { kind: 'setPolicy', ...rule }),
   dryRun: (context, rule) =>
@@ -56,6 +57,7 @@ export const setOperatorPolicy = defineAction({
   name: 'setOperatorPolicy',
   summary: 'Set an operator policy',
   input: POLICY_RULE,
+  destroys: true,
   permission: { tag: 'administrator' },
   run: (place, rule) => set(place, { kind: 'setOperatorPolicy', ...rule }),
   dryRun: (context, rule) =>
@@ -85,6 +87,7 @@ export const clearPolicy = defineAction({
   name: 'clearPolicy',
   summary: 'Delete a policy',
   input: POLICY_KEY,
+  destroys: true,
   permission: { tag: 'policymaker' },
   run: ({ app }, key) => app.propose({ kind: 'clearPolicy', ...key }),
   dryRun: (context, key) => effectsOfCommands(context, [{ kind: 'clearPolicy', ...key }]),
@@ -103,6 +106,7 @@ export const clearOperatorPolicy = defineAction({
   name: 'clearOperatorPolicy',
   summary: 'Delete an operator policy',
   input: POLICY_KEY,
+  destroys: true,
   permission: { tag: 'administrator' },
   run: ({ app }, key) => app.propose({ kind: 'clearOperatorPolicy', ...key }),
   dryRun: (context, key) => effectsOfCommands(context, [{ kind: 'clearOperatorPolicy', ...key }]),

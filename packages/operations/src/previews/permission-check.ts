@@ -53,6 +53,7 @@ export const checkPermission = defineAction({
   name: 'checkPermission',
   summary: 'Check whether a user has a permission',
   input: QUESTION,
+  destroys: false,
   permission: { tag: 'management', user: ({ user }) => user },
   run: ({ app }, question) => ok(withPublishing(app.metadata, question, decide(app.metadata, question))),
   route: {
@@ -139,6 +140,7 @@ export const previewPermission = defineAction({
   name: 'previewPermission',
   summary: 'List the objects that a permission pattern matches',
   input: z.object({ vhost: VHOST, pattern: z.string() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost, pattern }) => matchedObjects(app.metadata, vhost, pattern),
   commands: [
@@ -168,6 +170,7 @@ export const previewPermissions = defineAction({
   name: 'previewPermissions',
   summary: 'List the objects that permission patterns match',
   input: z.object({ vhost: VHOST, configure: PATTERN, write: PATTERN, read: PATTERN }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run({ app }, { vhost, ...patterns }): Outcome<Partial<Record<Access, MatchedObjects>>> {
     if (app.metadata.vhost(vhost) === undefined) return refusal('missing', 'vhost_not_found')

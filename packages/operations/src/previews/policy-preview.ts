@@ -63,6 +63,7 @@ export const previewPolicy = defineAction({
   name: 'previewPolicy',
   summary: 'Preview the effects of a policy',
   input: POLICY_RULE.extend({ isOperator: z.boolean() }),
+  destroys: false,
   permission: { tag: 'policymaker' },
   run: (place, { isOperator, ...rule }) =>
     policyEffects(

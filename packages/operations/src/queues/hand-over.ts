@@ -12,6 +12,7 @@ const WAIT_MS_MAX = 1_500
 export const prepareHandOver = defineQueueAction({
   name: 'prepareHandOver',
   summary: "Stop a queue's deliveries briefly, before its leader changes",
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'queueLeader',
   async run({ app }, _input, uid) {

@@ -9,6 +9,7 @@ export const syncMirrors = defineQueueAction({
   name: 'mirrorSync',
   summary: 'Start or cancel mirror synchronisation',
   input: z.object({ action: z.enum(['sync', 'cancel']) }),
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'queueLeader',
   run({ app }, { action }, uid) {

@@ -16,6 +16,7 @@ const NOT_LED = 'the leader of the queue is changing; retry in a moment'
 export const countWaiting = defineQueueAction({
   name: 'countWaiting',
   summary: "Count a queue's ready and delayed messages on its leader",
+  destroys: false,
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   async run({ app }, _input, uid): Promise<Outcome<Waiting>> {
@@ -31,6 +32,7 @@ export const purgeRange = defineQueueAction({
   summary: "Purge the counted messages on the queue's leader",
   input: z.object({ range: MESSAGE_RANGE }),
   changesMessages: true,
+  destroys: 'asStep',
   permission: { tag: 'management', queue: 'read' },
   runsOn: 'queueLeader',
   run: ({ app }, { range }, uid) =>

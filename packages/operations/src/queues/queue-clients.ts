@@ -42,6 +42,7 @@ export const heldByConsumer = defineAction({
   name: 'heldByConsumer',
   summary: "Count a queue's unacknowledged messages by consumer",
   input: z.object({ uid: QUEUE_UID }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }, { uid }) => ok(localHolders(app, uid)),
@@ -100,6 +101,7 @@ async function publishersOf(place: Place, record: QueueRecord): Promise<readonly
 export const listHolders = defineQueueAction({
   name: 'listHolders',
   summary: "List the channels that hold a queue's unacknowledged messages",
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, _input, { uid }) {
     const holders = await holdersOf(context, uid)
@@ -128,6 +130,7 @@ export const listHolders = defineQueueAction({
 export const listPublishers = defineQueueAction({
   name: 'listPublishers',
   summary: 'List the channels that publish to a queue',
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, _input, queue) {
     const publishers = await publishersOf(context, queue)
@@ -159,6 +162,7 @@ export const listPublishers = defineQueueAction({
 export const listDeadLetterSources = defineQueueAction({
   name: 'listDeadLetterSources',
   summary: 'List the queues that dead-letter to a queue',
+  destroys: false,
   permission: { tag: 'management' },
   run: ({ app }, _input, queue) => ok(deadLetterSources(app.metadata, queue)),
   route: { at: 'GET /queues/:vhost/:name/dead-letter-sources', section: 'Troubleshooting', responds: 'list' },

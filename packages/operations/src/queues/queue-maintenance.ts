@@ -12,6 +12,7 @@ import { moveEnded } from './replica-progress.ts'
 export const pauseQueue = defineQueueAction({
   name: 'pauseQueue',
   summary: "Pause a queue's deliveries",
+  destroys: false,
   permission: { tag: 'management', queue: 'configure' },
   run: (context, _input, queue) => setPaused(context, queue, Date.now()),
   route: { at: 'POST /queues/:vhost/:name/pause', section: 'Queues' },
@@ -31,6 +32,7 @@ export const pauseQueue = defineQueueAction({
 export const resumeQueue = defineQueueAction({
   name: 'resumeQueue',
   summary: "Resume a queue's deliveries",
+  destroys: false,
   permission: { tag: 'management', queue: 'configure' },
   run: (context, _input, queue) => setPaused(context, queue, undefined),
   route: { at: 'POST /queues/:vhost/:name/resume', section: 'Queues' },
@@ -69,6 +71,7 @@ export const moveQueue = defineQueueAction({
   name: 'moveQueue',
   summary: 'Start moving a queue, or the leader of a replicated queue, to another node',
   input: MOVE.extend({ waits: z.boolean().default(false) }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run(context, input, queue): Promise<Outcome<void>> {
     const { app, log } = context

@@ -11,6 +11,7 @@ export const purgeQueue = defineQueueAction({
   name: 'purgeQueue',
   summary: 'Purge a queue',
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'management', queue: 'read' },
   dryRun: (context, _input, queue) =>
     purgeRefusal(context, queue) ?? purgeEffects(context, queue, 'the queue is purged'),

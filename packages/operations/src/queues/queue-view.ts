@@ -215,6 +215,7 @@ export const queueStatistics = defineAction({
   name: 'queueStatistics',
   summary: 'Get the statistics of queues that a node leads',
   input: z.object({ uids: z.array(QUEUE_UID).readonly(), contents: z.boolean().optional() }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'namedNode',
   async run({ app }, { uids, contents = false }) {

@@ -71,6 +71,7 @@ interface NodeRefusals {
 export const refusalsOnNode = defineAction({
   name: 'refusals',
   summary: "List a node's nacks, dropped messages and disconnects",
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'allNodes',
   run({ app }): Outcome<NodeRefusals> {
@@ -88,6 +89,7 @@ export const listRefusals = defineAction({
     vhost: VHOST.optional(),
     cause: z.string().optional().describe('Only this cause'),
   }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost, cause }): Promise<Outcome<RefusalReport>> {
     const { answers, warnings } = await runOnAllNodes(context, refusalsOnNode, {})

@@ -88,6 +88,8 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
    * refuses what the action would refuse, and names only objects that the caller may see.
    */
   dryRun?(context: ActionContext, input: z.output<Schema>, subject: Subject): Returned<FoundEffects>
+  /** See `Destruction`. */
+  readonly destroys: boolean | 'asStep' | 'withOwnDryRun'
   readonly route?: RouteDeclaration<
     NoInfer<FieldOf<z.input<Schema>>>,
     NoInfer<FieldOf<Output>>,
@@ -101,6 +103,15 @@ interface Declaration<Schema extends z.ZodObject, Output, Subject> {
     NoInfer<Output>
   >[]
 }
+
+/** Whether an action can destroy messages or access. One that can does not compile without a dry run. */
+type Destruction<Schema extends z.ZodObject> =
+  | { readonly destroys: false }
+  | { readonly destroys: true; readonly dryRun: object }
+  /** The action is the part of another action that runs on one node, and that action's dry run covers it. */
+  | { readonly destroys: 'asStep'; readonly route?: never; readonly commands?: never }
+  /** An action on the standby site, whose input field `dry_run` makes it return its released report. */
+  | ('dry_run' extends keyof z.input<Schema> ? { readonly destroys: 'withOwnDryRun' } : never)
 
 type FieldOf<Value> = unknown extends Value ? string : keyof Value & string
 
@@ -175,12 +186,12 @@ export function defineAction<
   Schema extends z.ZodObject = typeof NO_INPUT,
   Output = unknown,
   On extends NodeChoice = 'thisNode',
->(action: NodeDeclaration<Schema, Output, On>): Action<Schema, Output, On> {
+>(action: NodeDeclaration<Schema, Output, On> & Destruction<NoInfer<Schema>>): Action<Schema, Output, On> {
   return { ...DEFAULTS, ...action } as Action<Schema, Output, On> // The type parameters have the same defaults.
 }
 
 export function defineQueueAction<Schema extends z.ZodObject = typeof NO_INPUT, Output = unknown>(
-  action: QueueDeclaration<Schema, Output>,
+  action: QueueDeclaration<Schema, Output> & Destruction<NoInfer<Schema>>,
 ): QueueAction<Schema, Output> {
   return { ...DEFAULTS, ...action, takesQueue: true } as QueueAction<Schema, Output> // As above.
 }

@@ -48,6 +48,7 @@ export const rebalanceQueues = defineAction({
   name: 'rebalanceQueues',
   summary: 'Spread replicas over zones and machines, and rebalance queue leaders',
   input: z.object({ type: z.string(), repair: z.boolean().default(false), ...QUEUE_PATTERNS }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run(context, { type, repair, ...patterns }) {
     if (type !== 'all' && !isQueueType(type)) {

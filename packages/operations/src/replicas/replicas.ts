@@ -41,6 +41,7 @@ const NO_NODE = refusal('missing', 'node_not_running')
 export const listReplicas = defineQueueAction({
   name: 'listReplicas',
   summary: 'List the replicas of a quorum queue',
+  destroys: false,
   permission: { tag: 'management' },
   async run(place, _input, queue) {
     if (queue.settings.type !== 'quorum') return NOT_QUORUM
@@ -93,6 +94,7 @@ export const addReplica = defineQueueAction({
   name: 'addReplica',
   summary: 'Add a replica to a quorum queue or a stream',
   input: NODE,
+  destroys: false,
   permission: { tag: 'administrator' },
   run: (place, { node }, queue) => changeReplica(place, 'addReplica', queue, node),
   commands: [
@@ -120,6 +122,7 @@ export const removeReplica = defineQueueAction({
   name: 'removeReplica',
   summary: 'Remove a replica from a quorum queue or a stream',
   input: NODE,
+  destroys: false,
   permission: { tag: 'administrator' },
   run: (place, { node }, queue) => changeReplica(place, 'removeReplica', queue, node),
   commands: [
@@ -146,6 +149,7 @@ export const growQueues = defineAction({
   name: 'growQueues',
   summary: 'Add replicas of matching quorum queues and streams to a node',
   input: NODE.extend({ strategy: z.string(), ...QUEUE_PATTERNS }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run(place, input) {
     const { strategy } = input
@@ -186,6 +190,7 @@ export const shrinkQueues = defineAction({
   name: 'shrinkQueues',
   summary: 'Remove all replicas of quorum queues and streams from a node',
   input: NODE,
+  destroys: false,
   permission: { tag: 'administrator' },
   run(place, input) {
     const node = memberNamed(place, input.node)?.id
@@ -210,6 +215,7 @@ export const transferLeader = defineQueueAction({
   name: 'transferLeader',
   summary: "Move a queue's leader to a node with an in-sync replica",
   input: NODE,
+  destroys: false,
   permission: { tag: 'administrator' },
   async run(place, { node }, queue) {
     const named = memberNamed(place, node)?.id

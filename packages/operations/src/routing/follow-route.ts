@@ -57,6 +57,7 @@ export const followRoute = defineAction({
   name: 'followRoute',
   summary: 'Show how a message would be routed, without publishing it',
   input: SAMPLE_MESSAGE,
+  destroys: false,
   permission: { tag: 'management' },
   run: followed,
   commands: [

@@ -59,6 +59,7 @@ export const searchObjects = defineAction({
   name: 'searchObjects',
   summary: 'Search for objects by name',
   input: z.object({ text: z.string().default('').describe('A part of a name') }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { text }) {
     if (context.user !== undefined && text.length > TEXT_LENGTH_MAX)

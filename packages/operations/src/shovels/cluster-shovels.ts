@@ -22,6 +22,7 @@ export type ListedLink = FederationLinkStatus & { readonly node: string }
 export const shovelsOnNode = defineAction({
   name: 'shovels',
   summary: "List a node's shovels",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.shovels.list()),
@@ -30,6 +31,7 @@ export const shovelsOnNode = defineAction({
 export const linksOnNode = defineAction({
   name: 'federationLinks',
   summary: "List a node's federation links",
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: ({ app }) => ok(app.federationLinks.list()),
@@ -40,6 +42,7 @@ export const restartShovelOnNode = defineAction({
   name: 'restartShovel',
   summary: 'Restart a shovel',
   input: z.object({ vhost: z.string(), name: z.string() }),
+  destroys: 'asStep',
   permission: { tag: 'policymaker' },
   runsOn: 'allNodes',
   run: ({ app }, { vhost, name }) => ok(app.shovels.restart(vhost, name)),
@@ -50,6 +53,7 @@ export const restartLinkOnNode = defineAction({
   name: 'restartFederationLink',
   summary: 'Restart a federation link',
   input: z.object({ id: z.string() }),
+  destroys: false,
   permission: { tag: 'policymaker' },
   runsOn: 'allNodes',
   run: ({ app }, { id }) => ok(app.federationLinks.restart(id)),
@@ -62,6 +66,7 @@ export const shovelStatus = defineAction({
   name: 'shovelStatus',
   summary: 'List shovels',
   input: IN_VHOST,
+  destroys: false,
   permission: { tag: 'monitoring' },
   async run(context, { vhost }) {
     const showsStatic = vhost === undefined && context.user?.isAdministrator !== false
@@ -90,6 +95,7 @@ export const federationStatus = defineAction({
   name: 'federationStatus',
   summary: 'List federation links',
   input: IN_VHOST.extend({ onlyDown: z.boolean().default(false) }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   async run(context, { vhost, onlyDown }) {
     const links = await listFederationLinks(context)
@@ -121,6 +127,7 @@ export const restartShovel = defineAction({
   name: 'restartClusterShovel',
   summary: 'Restart a shovel',
   input: restartShovelOnNode.input,
+  destroys: true,
   permission: { tag: 'policymaker' },
   async run(place, shovel) {
     const { answers } = await runOnAllNodes(place, restartShovelOnNode, shovel)
@@ -145,6 +152,7 @@ export const restartShovel = defineAction({
 export const resumeLinks = defineAction({
   name: 'resumeLinks',
   summary: 'Start the shovels and federation links of a detached copy',
+  destroys: false,
   permission: { tag: 'administrator' },
   async run({ app }) {
     if (app.metadata.parameter(SUSPENDED_LINKS) === undefined) return ok(null)
@@ -170,6 +178,7 @@ export const restartFederationLink = defineAction({
   name: 'restartClusterLink',
   summary: 'Restart a federation link',
   input: IN_VHOST.extend({ id: z.string() }),
+  destroys: false,
   permission: { tag: 'policymaker' },
   async run(place, { id, vhost }) {
     const absent = refusal('missing', 'Link with the given ID was not found')

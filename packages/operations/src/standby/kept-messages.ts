@@ -81,6 +81,7 @@ export const listKeptMessages = defineAction({
   name: 'listKeptMessages',
   summary: 'List the messages that only the old site had at a promotion, by queue and node',
   input: SELECTION,
+  destroys: false,
   permission: { tag: 'administrator' },
   async run({ app }, selection) {
     const list = await app.savedMessages.list(selectionOf(selection))
@@ -111,6 +112,7 @@ export const republishKeptMessages = defineAction({
   name: 'republishKeptMessages',
   summary: 'Republish kept messages to the ends of their queues and streams',
   input: REPUBLISHING.extend({ wait: z.boolean().default(false) }),
+  destroys: 'withOwnDryRun',
   permission: { tag: 'administrator' },
   changesMessages: 'fromEitherSite',
   async run(context, input): Promise<Outcome<KeptDecision>> {
@@ -161,6 +163,7 @@ export const discardKeptMessages = defineAction({
   name: 'discardKeptMessages',
   summary: 'Delete kept messages permanently',
   input: DECISION,
+  destroys: 'withOwnDryRun',
   permission: { tag: 'administrator' },
   async run({ app }, input): Promise<Outcome<KeptDecision>> {
     const { dry_run: isDryRun } = input

@@ -44,6 +44,7 @@ export const promoteStandby = defineAction({
   name: 'promoteStandby',
   summary: "Make this node's standby site the primary site, after the primary site was lost",
   input: PROMOTION_INPUT,
+  destroys: 'withOwnDryRun',
   permission: { tag: 'administrator' },
   run: ({ node }, input) => runPromotion(node, input),
   route: { at: 'POST /standby/promotion', section: STANDBY_SECTION, responds: 'json' },

@@ -41,6 +41,7 @@ export const setStandbyVhosts = defineAction({
     all: z.boolean().default(false).describe('Cover all virtual hosts, also future ones'),
     dry_run: DRY_RUN,
   }),
+  destroys: 'withOwnDryRun',
   permission: { tag: 'administrator' },
   async run({ app }, { covered_vhosts: names, all, dry_run: isDryRun }): Promise<Outcome<CoverageChange>> {
     if (all === names.length > 0) return refusal('invalid', 'select either all virtual hosts, or name some')
@@ -100,6 +101,7 @@ export const rebalanceStandby = defineAction({
   name: 'rebalanceStandby',
   summary: 'Spread the standby replicas evenly over the standby nodes. Each replica that moves is copied again',
   input: z.object({ dry_run: DRY_RUN }),
+  destroys: false,
   permission: { tag: 'administrator' },
   async run({ app }, { dry_run: isDryRun }): Promise<Outcome<StandbyRebalance>> {
     const command = { kind: 'rebalanceStandby' } as const

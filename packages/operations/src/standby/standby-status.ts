@@ -126,6 +126,7 @@ export const SWITCHOVER_PHASES = {
 export const showStandby = defineAction({
   name: 'showStandby',
   summary: 'Get the sites, their nodes and the lag of the standby site',
+  destroys: false,
   permission: { tag: 'monitoring' },
   run({ app }) {
     const facts = standbyFacts(app)
@@ -164,6 +165,7 @@ export const checkStandbyLag = defineAction({
       .default(LAG_SECONDS_MAX)
       .describe(`The largest acceptable lag. Default: ${LAG_SECONDS_MAX}`),
   }),
+  destroys: false,
   permission: { tag: 'management' },
   run({ app }, { max_seconds: secondsMax }) {
     const facts = standbyFacts(app)

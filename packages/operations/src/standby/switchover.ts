@@ -56,6 +56,7 @@ export const switchOver = defineAction({
       .describe('Accept the lost messages and the rejected publishes that the dry run names'),
     cancel: z.boolean().default(false).describe('Cancel the switchover that is in progress'),
   }),
+  destroys: 'withOwnDryRun',
   permission: { tag: 'administrator' },
   async run(context, { dry_run: isDryRun, force: isForced, cancel }): Promise<Outcome<SwitchoverReport>> {
     if (cancel && (isDryRun || isForced)) return refusal('invalid', 'cancel cannot be combined with a dry run or force')
@@ -90,6 +91,7 @@ export const switchOver = defineAction({
 export const servesClients = defineAction({
   name: 'servesClients',
   summary: 'Report whether a node has opened its client listeners',
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'namedNode',
   run: ({ app }) => ok(app.servingBroker !== undefined),

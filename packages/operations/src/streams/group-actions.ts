@@ -47,6 +47,7 @@ export const listStreamGroups = defineAction({
     stream: z.string().optional(),
     group: GROUP.optional().describe('Only this group'),
   }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhost, stream, group }) {
     const { app, user } = context
@@ -192,6 +193,7 @@ export const rewindStreamGroup = defineAction({
     }),
   }),
   changesMessages: true,
+  destroys: true,
   permission: TO_CHANGE_GROUP,
   async run(context, { to, ...named }) {
     const streams = await streamsOfGroup(context, named)
@@ -253,6 +255,7 @@ export const deleteStreamGroup = defineAction({
   summary: 'Delete the stored offsets of a consumer group that has no members',
   input: z.object(GROUP_OF_STREAM),
   changesMessages: true,
+  destroys: true,
   permission: TO_CHANGE_GROUP,
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)
@@ -285,6 +288,7 @@ export const activateStreamConsumer = defineAction({
   name: 'activateStreamConsumer',
   summary: "Deactivate a group's active consumer, and choose and activate one again",
   input: z.object(GROUP_OF_STREAM),
+  destroys: false,
   permission: TO_CHANGE_GROUP,
   async run(context, named) {
     const streams = await streamsOfGroup(context, named)

@@ -17,6 +17,7 @@ const OFFSET = z.int().min(0)
 export const streamStatus = defineQueueAction({
   name: 'streamStatus',
   summary: 'Get the offsets, size and replicas of a stream',
+  destroys: false,
   permission: { tag: 'management' },
   async run(place, _input, queue) {
     const found = await askStream<StreamStatus>(place, queue, (stream, done) => stream.status(done))
@@ -69,6 +70,7 @@ function replicaJson(
 export const streamTracking = defineQueueAction({
   name: 'streamTracking',
   summary: "List a stream's stored offsets and the sequences of its named publishers",
+  destroys: false,
   permission: { tag: 'management' },
   async run(place, _input, queue) {
     const found = await askStream<StreamTracking>(place, queue, (stream, done) => stream.tracking(done))
@@ -100,6 +102,7 @@ export const resetStreamPublisher = defineQueueAction({
   summary: "Delete a named publisher's stored sequence, so that the stream accepts lower publishing ids again",
   input: z.object({ publisher: z.string().min(1).max(NAME_BYTES_MAX) }),
   changesMessages: true,
+  destroys: false,
   permission: { tag: 'management', queue: 'configure' },
   async run(place, { publisher }, queue) {
     // The broker's own sequences keep committed transactions and salvaged messages from being stored twice.
@@ -135,6 +138,7 @@ export const truncateStream = defineQueueAction({
     time: z.string().optional().describe('Instead of offset: the ISO 8601 time of the first message to keep'),
   }),
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'management', queue: 'configure' },
   async run(place, start, queue) {
     const first = await firstKept(place, queue, start)
@@ -170,6 +174,7 @@ export const compactStream = defineQueueAction({
   name: 'compactStream',
   summary: "Compact a stream on its leader's node now",
   changesMessages: true,
+  destroys: true,
   permission: { tag: 'management', queue: 'configure' },
   run: (place, _input, queue) => askStream<void>(place, queue, (stream, done) => stream.compact(done)),
   dryRun(place, _input, queue) {

@@ -73,6 +73,7 @@ export const streamClientsOnNode = defineAction({
   name: 'listStreamClients',
   summary: "List a node's stream connections, publishers or consumers",
   input: z.object({ what: KIND }),
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   async run(place, { what }) {
@@ -101,6 +102,7 @@ export const listStreamClients = defineAction({
   name: 'listClusterStreamClients',
   summary: 'List stream connections, publishers or consumers',
   input: z.object({ what: KIND, vhosts: VHOSTS.optional() }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { what, vhosts }) {
     const { rows, warnings } = gathered(context, await runOnAllNodes(context, streamClientsOnNode, { what }))

@@ -41,6 +41,7 @@ export const addSuperStream = defineAction({
     binding_keys: z.array(z.string().min(1)).min(1).max(PARTITIONS_MAX).optional(),
     arguments: JSON_OBJECT.optional(),
   }),
+  destroys: false,
   permission: {
     tag: 'management',
     resources: (input) => toCreatePartitions(input.name, bindingKeysOf(input)),
@@ -92,6 +93,7 @@ export const deleteSuperStream = defineAction({
   name: 'deleteSuperStream',
   summary: 'Delete a super stream and its partitions',
   input: z.object(SUPER_STREAM),
+  destroys: true,
   permission: {
     tag: 'management',
     resources({ vhost, name }, metadata) {
@@ -139,6 +141,7 @@ export const addPartitions = defineAction({
   summary:
     'Raise the number of partitions of a super stream to a multiple, keeping the order per key for consumer groups',
   input: z.object({ ...SUPER_STREAM, partitions: COUNT }),
+  destroys: false,
   permission: {
     tag: 'management',
     resources({ vhost, name, partitions: total }, metadata) {
@@ -204,6 +207,7 @@ export const flushStreams = defineAction({
   name: 'flushStreams',
   summary: 'Wait until the earlier publishes of this node to these streams are committed',
   input: z.object({ uids: z.array(QUEUE_UID).max(PARTITIONS_MAX) }),
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'allNodes',
   async run(place, { uids }) {
@@ -309,6 +313,7 @@ export const listSuperStreams = defineAction({
   name: 'listSuperStreams',
   summary: 'List super streams',
   input: z.object({ vhosts: VHOSTS }),
+  destroys: false,
   permission: { tag: 'management' },
   run({ app: { metadata } }, { vhosts }) {
     const found = vhosts.toSorted().flatMap((vhost) => {

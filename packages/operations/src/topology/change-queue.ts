@@ -33,6 +33,7 @@ export const declareQueue = defineAction({
     arguments: z.custom<FieldTable>(),
     leader: z.custom<NodeId>(),
   }),
+  destroys: false,
   permission: {
     tag: 'management',
     resources: ({ vhost, name, arguments: table }, metadata) =>
@@ -76,6 +77,7 @@ export const changeQueue = defineQueueAction({
   name: 'changeQueue',
   summary: 'Change the name, type or arguments of a queue',
   input: CHANGE_INPUT,
+  destroys: true,
   permission: {
     tag: 'management',
     resources: (change, _metadata, queue) =>
@@ -177,6 +179,7 @@ export const spreadQueue = defineQueueAction({
   name: 'spreadQueue',
   summary: 'Spread a queue over several consumers by message group',
   input: z.object({ by: z.string().describe('header:NAME or routing-key') }),
+  destroys: false,
   permission: { tag: 'management', queue: 'configure' },
   run(context, { by }, queue) {
     const key = by === 'routing-key' ? GROUPS_BY_ROUTING_KEY : /^header:(.+)$/s.exec(by)?.[1]
@@ -202,6 +205,7 @@ export const spreadQueue = defineQueueAction({
 export const joinQueue = defineQueueAction({
   name: 'joinQueue',
   summary: 'Join a spread queue',
+  destroys: false,
   permission: { tag: 'management', queue: 'configure' },
   run(context, _input, queue) {
     const before = beforeSpreading(queue)
@@ -247,6 +251,7 @@ function plainOf(declared: FieldTable, name: string): Json {
 export const checkSpread = defineQueueAction({
   name: 'checkSpread',
   summary: 'Check whether a queue is spread',
+  destroys: false,
   permission: { tag: 'management' },
   run: (_context, _input, queue) => ok(isSpread(queue)),
   route: { at: 'GET /queues/:vhost/:name/spread', section: 'Queues', responds: 'json', wrapIn: 'spread' },

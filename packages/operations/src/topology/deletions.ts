@@ -14,6 +14,7 @@ export const deleteQueue = defineQueueAction({
   name: 'deleteQueue',
   summary: 'Delete a queue',
   input: z.object({ ifUnused: z.boolean(), ifEmpty: z.boolean() }),
+  destroys: true,
   permission: { tag: 'management', queue: 'configure' },
   async run({ app, log, confirmed }, options, queue) {
     const refused = undeletable(queue)
@@ -73,6 +74,7 @@ export const deleteExchange = defineAction({
   name: 'deleteExchange',
   summary: 'Delete an exchange',
   input: z.object({ vhost: VHOST, name: EXCHANGE, ifUnused: z.boolean() }),
+  destroys: true,
   permission: {
     tag: 'management',
     resources: ({ name }) => [{ access: 'configure', kind: 'exchange', name }],

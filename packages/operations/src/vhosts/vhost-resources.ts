@@ -39,6 +39,7 @@ export function localVhostResources({ node, app }: Place): readonly VhostResourc
 export const vhostResourcesOnNode = defineAction({
   name: 'vhostResources',
   summary: 'List the memory and disk space that each virtual host uses on a node',
+  destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run: (place) => ok(localVhostResources(place)),
@@ -48,6 +49,7 @@ export const listVhostResources = defineAction({
   name: 'listVhostResources',
   summary: 'List the memory and disk space that each virtual host uses on each node',
   input: z.object({ vhosts: VHOSTS.optional() }),
+  destroys: false,
   permission: { tag: 'management' },
   async run(context, { vhosts }): Promise<Outcome<VhostResources>> {
     const { answers, warnings } = await runOnAllNodes(context, vhostResourcesOnNode, {})

@@ -115,6 +115,7 @@ const VHOST_ARGUMENT = { name: 'vhost', text: 'Name of the virtual host', field:
 export const listVhosts = defineAction({
   name: 'listVhosts',
   summary: 'List virtual hosts',
+  destroys: false,
   permission: { tag: 'management' },
   run({ app: { metadata }, user }) {
     const visible = [...metadata.vhosts()].filter(({ name }) => user?.isMonitor !== false || user.seesVhost(name))
@@ -126,6 +127,7 @@ export const showVhost = defineAction({
   name: 'showVhost',
   summary: 'Get a virtual host',
   input: z.object({ name: VHOST }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run({ app: { metadata } }, { name }): Outcome<readonly VhostFacts[]> {
     const vhost = metadata.vhost(name)
@@ -138,6 +140,7 @@ export const startVhost = defineAction({
   name: 'startVhost',
   summary: 'Start a virtual host on a node',
   input: z.object({ vhost: VHOST, node: z.string().optional() }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: (place, { vhost, node }) =>
     node === undefined || memberNamed(place, node)?.running === true
@@ -158,6 +161,7 @@ export const addVhost = defineAction({
   name: 'addVhost',
   summary: 'Create a virtual host',
   input: z.object({ name: VHOST, description: z.string(), tags: STRINGS, defaultQueueType: QUEUE_TYPE }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run(place, { defaultQueueType, ...vhost }) {
     const obstacle = vhostLimitReached(place, vhost.name)
@@ -194,6 +198,7 @@ export const updateVhost = defineAction({
     defaultQueueType: QUEUE_TYPE,
     isProtected: z.boolean().optional(),
   }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run(place, { name, ...changes }) {
     const { metadata } = place.app
@@ -290,6 +295,7 @@ export const deleteVhost = defineAction({
   name: 'deleteVhost',
   summary: 'Delete a virtual host',
   input: z.object({ name: VHOST }),
+  destroys: true,
   permission: { tag: 'administrator' },
   async run({ app }, { name }): Promise<Outcome<readonly DeletedQueue[]>> {
     const refused = protectionRefusal(app.metadata, name)
@@ -344,6 +350,7 @@ export const enableEventExchange = defineAction({
   name: 'enableEventExchange',
   summary: 'Enable the event exchange',
   input: z.object({ vhost: VHOST }),
+  destroys: false,
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost }) => enableEvents(app, vhost),
 })
@@ -363,6 +370,7 @@ export async function enableEvents(
 export const disableEventExchange = defineAction({
   name: 'disableEventExchange',
   summary: 'Delete the event exchange with its bindings',
+  destroys: false,
   permission: { tag: 'administrator' },
   run(place) {
     const vhosts = eventExchangeVhosts(place.app.metadata)

@@ -45,10 +45,12 @@ const limited = (max, pattern = '^[ab]$') => ({
 /** `V` stands for the name of the vhost, which is also that of its user. A counted action affects no later message. */
 const ACTION = fc.oneof(
   SOURCE.map((queue) => ({ request: ['DELETE', `/queues/V/${queue}/contents`], isCounted: true })),
-  fc.tuple(SOURCE, fc.constantFrom('all', { first: 4 }), fc.constantFrom({ nowhere: true }, { queue: 'target' })).map(([queue, select, to]) => ({
-    request: ['POST', `/queues/V/${queue}/messages/move`, { select, to }],
-    isCounted: true,
-  })),
+  fc
+    .tuple(SOURCE, fc.constantFrom('all', { first: 4 }), fc.constantFrom({ nowhere: true }, { queue: 'target' }))
+    .map(([queue, select, to]) => ({
+      request: ['POST', `/queues/V/${queue}/messages/move`, { select, to }],
+      isCounted: true,
+    })),
   SOURCE.map((queue) => ({ request: ['DELETE', `/queues/V/${queue}`] })),
   fc.tuple(SOURCE, LIMIT).map(([queue, max]) => ({
     request: ['POST', `/queues/V/${queue}/change`, { arguments: { 'x-max-length': max } }],

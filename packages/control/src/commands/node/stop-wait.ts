@@ -18,6 +18,7 @@ const ASK_INTERVAL_MS = 500
 export const isWaitingToStop = defineAction({
   name: 'isWaitingToStop',
   summary: 'Report whether a node is waiting until it is safe to stop',
+  destroys: false,
   permission: { tag: 'administrator' },
   runsOn: 'namedNode',
   run: ({ app }) => ok(app.stopWaits > 0),
