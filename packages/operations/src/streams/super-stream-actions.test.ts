@@ -14,7 +14,8 @@ import {
 } from '../../test-support/defined-node.ts'
 import { scriptStreams } from '../../test-support/scripted-streams.ts'
 import { runAction } from '../registry/run-action.ts'
-import { addPartitions, addSuperStream, deleteSuperStream, listSuperStreams } from './super-stream-actions.ts'
+import { deleteSuperStream } from '../topology/delete-super-stream.ts'
+import { addPartitions, addSuperStream, listSuperStreams } from './super-stream-actions.ts'
 
 const FOUR = { partitions: 4 }
 

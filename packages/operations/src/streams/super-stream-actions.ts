@@ -1,8 +1,8 @@
-/** Creates and deletes super streams, and adds partitions to them. */
+/** Creates super streams, and adds partitions to them. */
 
 import { type FieldTable, fieldInteger, longstr, plainToTable, tableLookup } from '@warren/codec'
 import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { type Command, PARTITIONS_AFTER_ARGUMENT, type QueueRecord } from '@warren/model'
+import { PARTITIONS_AFTER_ARGUMENT, type QueueRecord } from '@warren/model'
 import {
   addSuperStreamPartitions,
   createSuperStream,
@@ -13,21 +13,19 @@ import {
   type SuperStreamHost,
 } from '@warren/streams'
 import { z } from 'zod'
-import { effectsOfCommands } from '../effects/command-effects.ts'
-import { logDeletedQueues } from '../node/deleted-queues.ts'
 import { type ActionContext, defineAction, type Outcome, type RequiredAccess, refusal } from '../registry/action.ts'
 import { EXCHANGE, JSON_OBJECT, QUEUE_UID, VHOST, VHOSTS } from '../registry/fields.ts'
-import { proposeAll, runOnAllNodes } from '../registry/run-action.ts'
+import { runOnAllNodes } from '../registry/run-action.ts'
 import { extendGroups } from './group-actions.ts'
 import { allOf, partitionRecords } from './partitions.ts'
 import { askStream } from './stream-access.ts'
 
 const PARTITIONS_DEFAULT = 3
 const COUNT = z.int().min(1).max(PARTITIONS_MAX)
-const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
+export const SUPER_STREAM = { vhost: VHOST, name: EXCHANGE }
 const TO_CREATE_PARTITIONS = 'configure and read the exchange, and configure and write its partitions'
 
-interface SuperStream {
+export interface SuperStream {
   readonly vhost: VhostName
   readonly name: ExchangeName
 }
@@ -83,50 +81,6 @@ export const addSuperStream = defineAction({
       ],
       banner: 'Adding a super stream ...',
       output: { kind: 'text', text: 'Super stream <super-stream> has been created\n' },
-      refusesEmpty: 'super stream name',
-    },
-  ],
-})
-
-/** The result is the partitions that were deleted. */
-export const deleteSuperStream = defineAction({
-  name: 'deleteSuperStream',
-  summary: 'Delete a super stream and its partitions',
-  input: z.object(SUPER_STREAM),
-  destroys: true,
-  permission: {
-    tag: 'management',
-    resources({ vhost, name }, metadata) {
-      const partitions = partitionRecords(metadata, vhost, name)
-      if (partitions === undefined) return []
-      const onPartitions = partitions.map(
-        ({ name: queue }) => ({ access: 'configure', kind: 'queue', name: queue }) as const,
-      )
-      return [{ access: 'configure', kind: 'exchange', name }, ...onPartitions]
-    },
-    text: 'configure the exchange and its partitions',
-  },
-  async run(context, superStream) {
-    const partitions = partitionsOf(context, superStream)
-    if (!partitions.ok) return partitions
-    const outcome = await proposeAll(context, deletionCommands(superStream, partitions.value))
-    const deleted = partitions.value.filter(({ uid }) => context.app.metadata.queueByUid(uid) === undefined)
-    logDeletedQueues(context.log, 'super stream deleted', deleted)
-    return outcome.ok ? ok(deleted) : outcome
-  },
-  dryRun(context, superStream) {
-    const partitions = partitionsOf(context, superStream)
-    return partitions.ok ? effectsOfCommands(context, deletionCommands(superStream, partitions.value)) : partitions
-  },
-  commands: [
-    {
-      name: 'delete_super_stream',
-      section: 'Streams',
-      summary: 'Deletes a super stream with its partitions and their messages',
-      usage: '<super-stream> [--vhost <vhost>]',
-      arguments: [{ name: 'super-stream', text: 'super stream name', field: 'name' }],
-      banner: 'Deleting a super stream ...',
-      output: { kind: 'text', text: 'Super stream <super-stream> has been deleted\n' },
       refusesEmpty: 'super stream name',
     },
   ],
@@ -272,18 +226,12 @@ function unfinishedTotal({ app }: ActionContext, { vhost, name }: SuperStream, c
   return undefined
 }
 
-function partitionsOf({ app, user }: ActionContext, { vhost, name }: SuperStream): Outcome<readonly QueueRecord[]> {
+export function partitionsOf(
+  { app, user }: ActionContext,
+  { vhost, name }: SuperStream,
+): Outcome<readonly QueueRecord[]> {
   const records = user?.seesVhost(vhost) === false ? undefined : partitionRecords(app.metadata, vhost, name)
   return records === undefined ? refusal('missing', `no super stream '${name}' in vhost '${vhost}'`) : ok(records)
-}
-
-function deletionCommands({ vhost, name }: SuperStream, partitions: readonly QueueRecord[]): readonly Command[] {
-  return [
-    ...partitions.map(
-      ({ name: queue, uid }): Command => ({ kind: 'deleteQueue', vhost, name: queue, uid, force: false }),
-    ),
-    { kind: 'deleteExchange', vhost, name, ifUnused: false },
-  ]
 }
 
 function toCreatePartitions(name: string, keys: readonly string[]): readonly RequiredAccess[] {

@@ -141,6 +141,8 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'binds-any-super-stream': ["{ access: 'read', kind: 'exchange', name }, ", ''],
     'declares-any-partition': ["{ access: 'configure', kind: 'queue', name: partitionName(name, key) },", ''],
     'binds-any-partition': ["{ access: 'write', kind: 'queue', name: partitionName(name, key) },", ''],
+  }),
+  ...faultsIn('permissions/http', 'packages/operations/src/topology/delete-super-stream.ts', HTTP, {
     'deletes-any-super-stream': ["[{ access: 'configure', kind: 'exchange', name }, ...onPartitions]", 'onPartitions'],
     'deletes-any-partition': [
       "[{ access: 'configure', kind: 'exchange', name }, ...onPartitions]",
