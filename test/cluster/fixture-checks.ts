@@ -18,6 +18,7 @@ import { expect, onTestFinished } from 'vitest'
 
 /** Published after the stored messages. Its arrival shows that no further message precedes it. */
 const MARKER = 'published after the upgrade'
+const POLL = { interval: 250 }
 
 export function unpackFixture({ file }) {
   const folder = mkdtempSync(join(tmpdir(), 'warren-stored-'))
@@ -76,11 +77,16 @@ function isUndeclared({ name = '', destination = '', component }) {
   )
 }
 
+/** A queue may still be recovering, or applying a commit, when the nodes have started. */
 export async function expectCounts({ node, manifest }) {
-  await Promise.all(manifest.queues.map(({ vhost, name, messages }) => expectCount(node, vhost, name, messages.length)))
+  for (const [vhost, queues] of Map.groupBy(manifest.queues, ({ vhost }) => vhost)) {
+    const counts = Object.fromEntries(queues.map(({ name, messages }) => [name, messages.length]))
+    await expect.poll(() => countsIn(node, vhost), POLL).toMatchObject(counts)
+  }
 }
 
 export async function expectMessages(cluster) {
+  await expectCounts(cluster)
   await Promise.all([
     ...cluster.manifest.queues.map((queue) => expectQueue(cluster.node, queue)),
     ...cluster.manifest.streams.map((stream) => expectStream(cluster.node, stream)),
@@ -88,18 +94,17 @@ export async function expectMessages(cluster) {
   ])
 }
 
-/** A queue may still be recovering, or applying a commit, when the nodes have started. */
-async function expectCount(node, vhost, name, count) {
-  const countOf = async () => {
-    const answer = await node.list('list_queues', ['name', 'messages'], undefined, vhost)
-    return answer?.rows.find((row) => row.name === name)?.messages
-  }
-  await expect.poll(countOf, { message: `the messages in ${name}`, interval: 250 }).toBe(count)
+async function countsIn(node, vhost) {
+  const answer = await node.list('list_queues', ['name', 'messages'], undefined, vhost)
+  return Object.fromEntries(answer?.rows.map(({ name, messages }) => [name, messages]) ?? [])
 }
 
-/** Returns all messages of a queue that must have `count` of them. They stay in the queue. */
-async function messagesOf(node, vhost, name, count) {
-  await expectCount(node, vhost, name, count)
+async function expectCount(node, queue, count) {
+  await expect.poll(async () => (await countsIn(node, '/'))[queue], { ...POLL, message: queue }).toBe(count)
+}
+
+/** The messages stay in the queue. */
+function messagesOf(node, vhost, name, count) {
   return withChannelOf(node, vhost, (channel) => receive(channel, name, count))
 }
 
@@ -111,6 +116,7 @@ async function expectQueue(node, { vhost, name, messages }) {
 }
 
 async function expectBodies(node, queue, bodies) {
+  await expectCount(node, queue, bodies.length)
   expect(bodiesOf(await messagesOf(node, '/', queue, bodies.length)), queue).toEqual(bodies)
 }
 
@@ -179,7 +185,7 @@ async function expectMqtt({ node, manifest }) {
 export async function expectWaitingMessages({ node, api, manifest }) {
   await Promise.all([
     ...manifest.delayed.map(async ({ exchange, dueMs, queue, bodies }) => {
-      await expectCount(node, '/', queue, 0)
+      await expectCount(node, queue, 0)
       const listed = JSON.parse(
         await node.mustCtl('list_scheduled_messages', exchange, 'payload', 'due', '--formatter', 'json'),
       )
@@ -195,7 +201,7 @@ export async function expectWaitingMessages({ node, api, manifest }) {
       await expectBodies(node, queue, bodies)
     }),
     ...manifest.undecided.map(async ({ exchange, id, queue, bodies }) => {
-      await expectCount(node, '/', queue, 0)
+      await expectCount(node, queue, 0)
       await publish(node, exchange, '', '', { 'x-transaction-id': id, 'x-transaction-outcome': 'commit' })
       await expectBodies(node, queue, bodies)
     }),

@@ -1,5 +1,5 @@
 // The data of every release opens whole after a full stop, and its backups are restored whole.
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { REQUIRED_FLAG_NAMES } from '@warren/model'
@@ -31,7 +31,7 @@ import {
   unpackFixture,
 } from './fixture-checks.ts'
 
-for (const fixture of FIXTURES.filter(({ file }) => existsSync(file))) {
+for (const fixture of FIXTURES) {
   test(`the cluster of ${fixture.name} opens whole`, async () => {
     const directory = unpackFixture(fixture)
     const raftLog = readFileSync(join(directory, 'rabbit2@localhost/raft/raft.log'))

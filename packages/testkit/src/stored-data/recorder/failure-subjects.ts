@@ -40,7 +40,10 @@ export async function recordSavedMessages(recording: Recording): Promise<void> {
   await two.mustCtl('force_boot', '--data-dir', two.options.folder)
   two.start()
   await two.ready()
-  for (const { queue } of targets) await withChannelOf(two, '/', (channel) => channel.deleteQueue(queue))
+  for (const { queue } of targets) {
+    const remove = (): Promise<unknown> => withChannelOf(two, '/', (channel) => channel.deleteQueue(queue))
+    await until(`${queue} has failed over and is deleted`, async () => (await remove()) !== undefined)
+  }
   for (const node of [one, three]) node.start()
   await until(
     'the three nodes are one cluster again',

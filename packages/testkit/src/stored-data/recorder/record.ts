@@ -26,9 +26,6 @@ import { type FeatureFlagRow, numbered, Recording } from './recording.ts'
 type Subject = readonly [record: (recording: Recording) => Promise<void>, flag?: string]
 
 const SUBJECTS: readonly Subject[] = [
-  [(recording) => recording.policy('ha-all', '^ha\\.', { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })],
-  // This comes early, because a forced start replaces the Raft log of the losing nodes by a snapshot.
-  [recordSavedMessages, 'forced_lineage'],
   [recordAccess],
   [recordParameters],
   [recordExchanges],
@@ -83,6 +80,10 @@ async function record(fixture: Fixture): Promise<void> {
     for (const node of nodes.slice(1)) await node.join(first)
 
     const recording = new Recording(nodes, httpPort, flags)
+    await recording.policy('ha-all', '^ha\\.', { 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
+    // The losing nodes get a snapshot, so the other subjects come later. The variant with disabled flags has no partition,
+    // and thus replays its whole history.
+    if (fixture.founder === undefined) await recordSavedMessages(recording)
     await recordSubjects(recording, SUBJECTS)
     if (fixture.founder === undefined && recording.has('online_backup')) await recordBackup(recording, output)
     await recordSubjects(recording, SUBJECTS_AFTER_BACKUP)
