@@ -11,6 +11,7 @@ import { DATA_REMOVAL_FAULTS } from './operations/data-removal.ts'
 import { LINK_FAULTS } from './operations/links.ts'
 import { MAINTENANCE_FAULTS } from './operations/maintenance.ts'
 import { MERGE_FAULTS } from './operations/merge.ts'
+import { OLD_FORMAT_FAULTS } from './operations/old-formats.ts'
 import { POLICY_FAULTS } from './operations/policies.ts'
 import { STANDBY_MEMBER_FAULTS } from './operations/standby-members.ts'
 import { SWITCHOVER_FAULTS } from './operations/switchover.ts'
@@ -52,6 +53,7 @@ export const PLANTED_FAULTS: readonly PlantedFault[] = [
   ...CLUSTER_FAULTS,
   ...MERGE_FAULTS,
   ...POLICY_FAULTS,
+  ...OLD_FORMAT_FAULTS,
   ...STANDBY_MEMBER_FAULTS,
   ...SAVED_MESSAGE_FAULTS,
   ...MIRROR_FAULTS,
