@@ -10,7 +10,7 @@ import { parseCommandLine } from '../../packages/ctl/src/command-line/command-li
 import { RESOURCES } from '../../packages/management/src/route-table.ts'
 import { checkQueueArguments } from '../../packages/model/src/arguments/queue-arguments.ts'
 import { parsePolicyDefinition } from '../../packages/model/src/policies/policy-definition.ts'
-import { FEATURE_FLAG_NAMES } from '../../packages/model/src/schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../../packages/model/src/upgrades/flag-table.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const CONFIG_FILE = '/manual.conf'

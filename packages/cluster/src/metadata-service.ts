@@ -30,7 +30,7 @@ import { Demotions } from './health/demotions.ts'
 import { HealthWatch } from './health/health-watch.ts'
 import { type ClusterHost, makeClusterHost } from './host/cluster-host.ts'
 import { forceStart } from './host/forced-start.ts'
-import { acknowledgesUnstored, fullDisk, isWithheld } from './host/full-disk.ts'
+import { acknowledgesUnstored, fullDisk } from './host/full-disk.ts'
 import { LocalVitals } from './host/local-vitals.ts'
 import type { Heartbeat, Peer, PeerMismatch, PeerVitals } from './interfaces/control.ts'
 import type { MemberHealth } from './interfaces/health.ts'
@@ -548,8 +548,6 @@ export class MetadataService implements MetadataAccess {
   }
 
   #sendRaftMessage(message: Message): void {
-    if (isWithheld(this.#host, message)) return
-
     // A peer must compare its log with that of a new leader before it accepts any entry (DIVERGENCE-3).
     if (this.isLeader && this.#describedTerm < this.#replica.node.term) {
       this.#describedTerm = this.#replica.node.term

@@ -296,8 +296,8 @@ export class TestCluster {
   readonly dead: MetadataService[] = []
   readonly settings: NonNullable<MetadataServiceOptions['settings']>
   readonly handling: PartitionHandling | undefined
-  /** Of the software of all nodes. */
-  readonly featureFlags: readonly string[] | undefined
+  /** Of the software with which a node starts. */
+  featureFlags: readonly string[] | undefined
   /** Nodes that were declared down start over. */
   restarts = false
   rebuild: MetadataServiceOptions['rebuild'] = undefined

@@ -26,8 +26,8 @@ import type {
   StartLineage,
   Unbind,
 } from './schema/command.ts'
-import { FEATURE_FLAG_NAMES } from './schema/feature-flags.ts'
 import type { QueueRecord } from './schema/record.ts'
+import { FEATURE_FLAG_NAMES } from './upgrades/flag-table.ts'
 
 /** The usual member of the standby site. */
 export const wren = 'wren-id' as NodeId

@@ -70,12 +70,12 @@ import {
   decideStandbyUp,
 } from './apply/site.ts'
 import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
+import { followsOldRule } from './formats/old-rules.ts'
 import { decideMergeDefinition, decideSettleDefinitions } from './merge-definition.ts'
 import type { Command } from './schema/command.ts'
 import { type Decision, refuse } from './state/decision.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
 import type { MetadataState } from './state/state.ts'
-import { hasCapability } from './upgrades/capabilities.ts'
 
 type Deciders = {
   readonly [Kind in Command['kind']]: (state: MetadataState, command: Extract<Command, { kind: Kind }>) => Decision
@@ -151,7 +151,9 @@ const DECIDERS: Deciders = {
 }
 
 export function decide(state: MetadataState, command: Command): Decision {
-  const refusal = hasCapability(state.featureFlags, 'mergesQueueChanges') ? partitionRefusal(state, command) : undefined
+  const refusal = !followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')
+    ? partitionRefusal(state, command)
+    : undefined
   if (refusal !== undefined) return refuse(refusal)
   // The entry for this kind.
   const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision

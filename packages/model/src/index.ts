@@ -31,6 +31,8 @@ export * from './dry-run/previews.ts'
 export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
+export * from './formats/old-capabilities.ts'
+export { followsOldRule } from './formats/old-rules.ts'
 export { commonEpoch, commonIndexEnd } from './history/common-epoch.ts'
 export {
   baseIndexOf,
@@ -130,9 +132,10 @@ export { subscriptionBindingBytes } from './routing/mqtt/subscription-matcher.ts
 export { TopicTree } from './routing/mqtt/topic-tree.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome } from './routing/router.ts'
+export * from './schema/argument-names.ts'
 export * from './schema/command.ts'
 export * from './schema/domain-error.ts'
-export * from './schema/feature-flags.ts'
+export { type FeatureFlag, WARREN_0_8 } from './schema/feature-flags.ts'
 export {
   groupNodes,
   namedNodes,
@@ -174,6 +177,7 @@ export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
 export { gain as spreadGain, hasLabels, haveSameLabels } from './state/spread.ts'
 export * from './upgrades/capabilities.ts'
+export * from './upgrades/flag-table.ts'
 export type { Access } from './users/access-control.ts'
 export * from './users/password-hash.ts'
 export { disabledFlagOf } from './validation/disabled-flag.ts'

@@ -31,8 +31,8 @@ import {
 import { Metadata } from './metadata.ts'
 import { clearPolicy, setPolicy } from './policies/policy.arbitrary.ts'
 import type { Command, MergeDefinition } from './schema/command.ts'
-import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from './schema/feature-flags.ts'
 import { definitionKey } from './state/partition-rules.ts'
+import { FEATURE_FLAG_NAMES } from './upgrades/flag-table.ts'
 
 /** Both have hare and mole; `lost` is mole's side, on which hare is down, and `won` hare's. */
 let lost: Replica
@@ -341,10 +341,10 @@ test('only what lasts is remembered, and that until all members have it', () => 
 })
 
 test('nothing is remembered before all members know it, nor where one disc node decides', () => {
-  const old = founded(FEATURE_FLAG_NAMES.filter((name) => name !== MERGED_DEFINITIONS.name))
+  const old = founded(FEATURE_FLAG_NAMES.filter((name) => name !== 'merged_definitions'))
   old.declareQueue('q', { leader: mole })
   expect([...old.metadata.recentDefinitions()]).toEqual([])
-  old.do({ kind: 'enableFeatureFlag', name: MERGED_DEFINITIONS.name })
+  old.do({ kind: 'enableFeatureFlag', name: 'merged_definitions' })
   old.do({ kind: 'setMemberRole', id: mole, role: 'ram' })
   old.declareQueue('r', { leader: mole })
   expect([...old.metadata.recentDefinitions()]).toEqual([])

@@ -10,6 +10,7 @@ import { decideAddReplica, decideRemoveReplica } from './apply/mirroring.ts'
 import { decideSetParameter } from './apply/parameter.ts'
 import { decideSetOperatorPolicy, decideSetPolicy } from './apply/policy.ts'
 import { decideMergeQueue } from './apply/queue.ts'
+import { followsOldRule } from './formats/old-rules.ts'
 import { historyPointOf, includes } from './history/lineage.ts'
 import { isInUse, waitsFor } from './merge/used-queues.ts'
 import type {
@@ -26,7 +27,6 @@ import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
-import { hasCapability } from './upgrades/capabilities.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 
@@ -144,7 +144,7 @@ export function decideSettleDefinitions(state: MetadataState, { upTo, sharedUpTo
  * histories, so it records only that it has forgotten the change: it may be one side of an earlier split.
  */
 export function noteDefinition(state: MetadataState, { command, proposer, sequence }: Proposal, index: number): void {
-  if (!hasCapability(state.featureFlags, 'mergesDefinitions')) return
+  if (followsOldRule(state.featureFlags, 'definitionsAreNotRemembered')) return
   if (command.kind === 'changeBindings') {
     for (const one of command.changes) noteDefinition(state, { command: one, proposer, sequence, floor: 0 }, index)
     return
@@ -170,7 +170,7 @@ function replacedPassword({ users }: MetadataState, command: Command): string | 
 
 /** MERGE-4. A standby site can be promoted, so its disc nodes count too. */
 function maySplit({ members, featureFlags }: MetadataState): boolean {
-  const countsStandby = hasCapability(featureFlags, 'mergesAfterPromotion')
+  const countsStandby = !followsOldRule(featureFlags, 'standbysCannotSplit')
   let discs = 0
   for (const { role, isStandby } of members.values()) if (role === 'disc' && (countsStandby || !isStandby)) discs += 1
   return discs > 1
@@ -184,10 +184,13 @@ function isDurableChange(state: MetadataState, command: Command): boolean {
     case 'declareExchange':
       return command.durable
     case 'changeQueue':
-      return hasCapability(state.featureFlags, 'mergesQueueChanges') && state.queueByUid(command.uid)?.durable !== false
+      return (
+        !followsOldRule(state.featureFlags, 'queueChangesAreNotMerged') &&
+        state.queueByUid(command.uid)?.durable !== false
+      )
     case 'addReplica':
     case 'removeReplica':
-      return hasCapability(state.featureFlags, 'mergesQueueChanges')
+      return !followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')
     case 'deleteQueue':
     case 'setQueuePaused':
       return state.queue(command.vhost, command.name)?.durable !== false

@@ -5,38 +5,24 @@ import type { ExchangeName, Incarnation, NodeId, NodeName, QueueName, RoutingKey
 import { type Applied, Metadata } from './metadata.ts'
 import type { Command, CommandOk, DeclareExchange, DeclareQueue, NodeUp } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
-import {
-  DELAYED_EXCHANGE,
-  DELAYED_RETRY,
-  EXCHANGE_TYPES,
-  FEATURE_FLAG_NAMES,
-  KEEP_DROPPED,
-  MERGED_DEFINITIONS,
-  MESSAGE_GROUP_POLICY,
-  MESSAGE_GROUPS,
-  MESSAGE_TRACES,
-  MIRRORED_QUEUES,
-  QUORUM_QUEUES,
-  REPLICA_SUCCESSION,
-  STREAMS,
-} from './schema/feature-flags.ts'
 import type { BindingDestination, QueueRecord } from './schema/record.ts'
 import { MetadataState } from './state/state.ts'
+import { FEATURE_FLAG_NAMES } from './upgrades/flag-table.ts'
 
 const MIRRORING = [
   'queue_maintenance',
-  MIRRORED_QUEUES.name,
-  REPLICA_SUCCESSION.name,
-  MERGED_DEFINITIONS.name,
-  QUORUM_QUEUES.name,
-  EXCHANGE_TYPES.name,
-  DELAYED_EXCHANGE.name,
-  DELAYED_RETRY.name,
-  KEEP_DROPPED.name,
-  MESSAGE_GROUPS.name,
-  MESSAGE_GROUP_POLICY.name,
-  MESSAGE_TRACES.name,
-  STREAMS.name,
+  'mirrored_queues',
+  'replica_succession',
+  'merged_definitions',
+  'quorum_queue',
+  'exchange_types',
+  'delayed_exchange',
+  'delayed_retry',
+  'dropped_retention',
+  'message_groups',
+  'message_group_policy',
+  'message_traces',
+  'streams',
 ]
 export const vhost = '/' as VhostName
 export const hare = 'hare-id' as NodeId

@@ -18,13 +18,13 @@ import {
 import { type Applied, Metadata } from './metadata.ts'
 import { anyCommand } from './schema/command.arbitrary.ts'
 import type { Command, Proposal } from './schema/command.ts'
-import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from './schema/feature-flags.ts'
 import { proposerName } from './state/proposer-sessions.ts'
+import { FEATURE_FLAG_NAMES } from './upgrades/flag-table.ts'
 import { validateCommand } from './validation/validate-command.ts'
 
 const SUPPORTED = FEATURE_FLAG_NAMES
 const start: readonly Command[] = [
-  { kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: [MIRRORED_QUEUES.name] },
+  { kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: ['mirrored_queues'] },
   addMember(hare),
   nodeUp(hare, 1),
 ]

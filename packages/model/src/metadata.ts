@@ -33,6 +33,7 @@ import { type DryRunPart, type DryRunScript, dryRun, dryRunFor } from './dry-run
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
 import { StateHash } from './encoding/state-hash.ts'
+import { followsOldRule } from './formats/old-rules.ts'
 import { type HistoryPoint, historyPointAt, includes, mayBeDeclaredLater } from './history/lineage.ts'
 import { termStartsAfter } from './history/term-starts.ts'
 import type { DefinitionTotals } from './memory/definition-totals.ts'
@@ -80,7 +81,6 @@ import { MARKER_PROPOSER, markerSessionOf, parseProposer } from './state/propose
 import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
-import { hasCapability } from './upgrades/capabilities.ts'
 import { AccessControl } from './users/access-control.ts'
 import { validateCommand } from './validation/validate-command.ts'
 
@@ -129,7 +129,7 @@ export class Metadata {
     const decision = decide(state, proposal.command)
     if (!decision.ok) return { outcome: decision, events: NO_EVENTS, duplicate: false }
     if (decision.kind === 'keep') return { outcome: ok(decision.value), events: NO_EVENTS, duplicate: false }
-    const countMax = hasCapability(state.featureFlags, 'limitsExactly') ? proposal.countMax : undefined
+    const countMax = !followsOldRule(state.featureFlags, 'limitsAreInexact') ? proposal.countMax : undefined
     const refusal = countMax === undefined ? undefined : countLimitRefusal(state, proposal.command, countMax)
     if (refusal !== undefined) return { outcome: fail(refusal), events: NO_EVENTS, duplicate: false }
     const change = new Change(state, index)
@@ -180,9 +180,9 @@ export class Metadata {
     return decision.kind === 'keep' && !mayRepeatUnfinished ? ok(decision.value) : undefined
   }
 
-  /** Returns an error if the command creates an object, and `max` objects of its kind exist or are `pending`. */
-  countLimitRefusal(command: Command, max: number, pending: number): DomainError | undefined {
-    return countLimitRefusal(this.#state, command, max, pending)
+  /** Returns an error if the command creates an object, and `max` objects of its kind exist. */
+  countLimitRefusal(command: Command, max: number): DomainError | undefined {
+    return countLimitRefusal(this.#state, command, max)
   }
 
   /** The estimated memory of the definitions, which every node holds. */

@@ -6,11 +6,10 @@ import {
   servesPersistentSession,
 } from './queue-traits.ts'
 import { MQTT_NODE_PREFIX } from './routing/mqtt/subscription-bindings.ts'
-import { MQTT_EXACT_ROUTING } from './schema/feature-flags.ts'
 import { MQTT_RETAINED_QUEUE } from './schema/names.ts'
 
 const TRAITS = { acceptsTombstones, ignoresDeduplicationHeader, servesCleanSessions, servesPersistentSession }
-const UPGRADED = { featureFlags: new Set([MQTT_EXACT_ROUTING.name]) }
+const UPGRADED = { featureFlags: new Set(['mqtt_exact_routing']) }
 
 describe.each([
   ['orders', []],

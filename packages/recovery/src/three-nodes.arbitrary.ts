@@ -8,7 +8,7 @@ import { completeReplicas, isStream, MARKER_PROPOSER, Metadata, mayConfirm, part
 import { queueWith } from '../../model/src/builders.arbitrary.ts'
 import { addMember, currentNodeUp, nodeDown } from '../../model/src/metadata.arbitrary.ts'
 import { setPolicy } from '../../model/src/policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../../model/src/schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../../model/src/upgrades/flag-table.ts'
 import * as recovery from './index.ts'
 
 export const NAMES = ['A', 'B', 'C']

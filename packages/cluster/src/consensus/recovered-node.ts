@@ -1,6 +1,6 @@
 /** Derives a node's initial state from the contents of its Raft store. */
 import type { Lineage, NodeId, Random } from '@warren/kernel'
-import { decodeProposal, FOUNDING_LINEAGE, flagFor, hasCapability, Metadata } from '@warren/model'
+import { decodeProposal, FOUNDING_LINEAGE, Metadata } from '@warren/model'
 import { RaftNode } from '@warren/raft'
 import type { Peer } from '../interfaces/control.ts'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
@@ -56,10 +56,9 @@ export function whyNotForced(self: NodeId, hasMetadata: boolean, recovery: RaftR
   // A forced start commits the whole log.
   const restored = snapshot === undefined ? new Metadata() : Metadata.restore(snapshot.state)
   const metadata = endOfHistory(restored, snapshot?.index ?? 0, recovery)
-  if (metadata.member(self)?.isStandby === true) return 'this node is a standby member: promote its site instead'
-
-  const isKnown = hasCapability(metadata.featureFlags, 'continuesWithoutMajority')
-  return isKnown ? undefined : `the feature flag ${flagFor('continuesWithoutMajority')} is not enabled`
+  return metadata.member(self)?.isStandby === true
+    ? 'this node is a standby member: promote its site instead'
+    : undefined
 }
 
 /**

@@ -6,7 +6,7 @@
  * demoted node that has recovered is late while it catches up.
  */
 import type { NodeId } from '@warren/kernel'
-import { groupNodes, hasCapability } from '@warren/model'
+import { groupNodes } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { DiskActivity, DiskStall, HealthReport, MemberHealth, OwnDisk, StoreLag } from '../interfaces/health.ts'
 import { HealthMeter } from './health-meter.ts'
@@ -29,7 +29,7 @@ const ALERT_MS = 250
 const IDLE_PROBE_MS = 10_000
 
 interface HealthWatchOptions {
-  /** Without it, this node reports nothing, like one of an older version. */
+  /** Without it, this node reports nothing. */
   readonly diskActivity?: DiskActivity | undefined
   readonly sendHeartbeats: () => void
 }
@@ -100,7 +100,7 @@ export class HealthWatch implements OwnDisk {
     const { metadata, clock } = this.#host
     const suspect = this.reportOf(node)
     if (suspect === undefined || faultOf(suspect) === NO_FAULT) return []
-    if (!hasCapability(metadata.featureFlags, 'demotesNodes') || metadata.member(node)?.running !== true) return []
+    if (metadata.member(node)?.running !== true) return []
 
     const nowMs = clock.nowMs()
     const witnesses = this.#votersBeside(node).filter((voter) => {
@@ -113,8 +113,8 @@ export class HealthWatch implements OwnDisk {
 
   /** If this node's link is slow: the voters that are healthy and late for no node, if they are enough (HEALTH-1). */
   votersWithBetterLinks(): readonly NodeId[] {
-    const { self, metadata } = this.#host
-    if (this.healthOf(self.id).part !== 'link' || !hasCapability(metadata.featureFlags, 'demotesNodes')) return []
+    const { self } = this.#host
+    if (this.healthOf(self.id).part !== 'link') return []
     const better = this.#votersBeside(self.id).filter(
       (voter) => this.reportOf(voter) !== undefined && this.healthOf(voter).state === 'healthy',
     )

@@ -1,17 +1,12 @@
 import type { NodeId, NodeName } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { Message } from '@warren/raft'
 import type { ClusterHost } from './cluster-host.ts'
 
 /**
  * Returns a voter whose Raft log has used up its spare space, if the other reachable voters are no majority. The
- * metadata may then not grow, so that the remaining space is left for elections, deletions and failovers. While
- * older versions may be members, any disc node with a full disk has that effect.
+ * metadata may then not grow, so that the remaining space is left for elections, deletions and failovers.
  */
 export function fullDisk({ self, node, metadata, canReach, isDiskFull }: ClusterHost): NodeName | undefined {
-  if (!hasCapability(metadata.featureFlags, 'toleratesFullDisks')) {
-    return [...metadata.members()].find(({ id, role }) => role === 'disc' && isDiskFull(id))?.name
-  }
   const voters = node.configuration.voters as readonly NodeId[]
   const full = voters.find(isDiskFull)
   if (full === undefined) return undefined
@@ -24,12 +19,4 @@ export function acknowledgesUnstored({ node }: ClusterHost, message: Message): b
   if (!node.isWriteBehind) return false
   if (message.kind === 'installSnapshotReply') return message.installed
   return message.kind === 'appendEntriesReply' && message.accepted
-}
-
-/**
- * Whether an acknowledgement of unstored entries must be dropped (DRIVER-7). A leader of an older version never lowers
- * a voter's match index, and so would not send them again after a restart of this node.
- */
-export function isWithheld(host: ClusterHost, message: Message): boolean {
-  return acknowledgesUnstored(host, message) && !hasCapability(host.metadata.featureFlags, 'toleratesFullDisks')
 }

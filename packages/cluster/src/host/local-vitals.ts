@@ -1,6 +1,5 @@
 /** Collects the vitals that this node sends with each heartbeat. */
 import type { NodeId } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { OwnVitals, PeerVitals } from '../interfaces/control.ts'
 import type { RaftStore } from '../interfaces/raft-store.ts'
@@ -47,15 +46,11 @@ export class LocalVitals {
     }
   }
 
-  /**
-   * The application raises its alarms only once it runs, but the Raft log can be full during the start. An older leader
-   * does not read `isWriteBehind`, so for it the disk counts as full until the writes that have waited are durable (DRIVER-7).
-   */
+  /** The application raises its alarms only once it runs, but the Raft log can be full during the start. */
   #load(): OwnVitals {
-    const { replica, store, applicationLoad } = this.#options
+    const { store, applicationLoad } = this.#options
     const load = applicationLoad() ?? NO_LOAD
-    const isBehind = replica.node.isWriteBehind && !hasCapability(replica.metadata.featureFlags, 'demotesNodes')
-    const isLogFull = store.isBlocked === true || isBehind
+    const isLogFull = store.isBlocked === true
     return isLogFull && !load.alarms.includes('diskFull') ? { ...load, alarms: [...load.alarms, 'diskFull'] } : load
   }
 }

@@ -27,9 +27,9 @@ export interface PeerIdentity {
   readonly incarnation: number
   /** The library and version that evaluate policy and permission patterns, if the peer reported them. */
   readonly patterns?: string
-  /** Random for each start of a process. The nodes of a node group share it. Absent from an older release. */
+  /** Random for each start of a process. The nodes of a node group share it. Absent from ctl. */
   readonly process?: string
-  /** The inter-node port. Absent from an older release. */
+  /** The inter-node port. Absent from ctl. */
   readonly clusterPort?: number
   /** The version of Warren. Absent from ctl and from 0.7.0. */
   readonly release?: string
@@ -76,7 +76,7 @@ export interface PeerVitals {
   readonly vhostAlarms?: readonly VhostAlarm[] | undefined
   /** The last block that the node's message log has synced in this incarnation (PEERLOG-1). */
   readonly syncedBlock?: number | undefined
-  /** Absent from an older version. */
+  /** Absent if the node does not watch its disk. */
   readonly health?: HealthReport | undefined
   /** Set while the node acknowledges Raft entries that it has not stored (DRIVER-7). */
   readonly isWriteBehind?: true | undefined
@@ -91,11 +91,10 @@ export interface Heartbeat extends PeerAddress, PeerVitals {
   readonly incarnation: number
   readonly sequence: number
   readonly name: NodeName
-  /** Absent from an older version, and while the sender restores a snapshot. */
+  /** Absent while the sender restores a snapshot. */
   readonly history?: LogHistory | undefined
-  /** Both are absent from an older version. */
-  readonly settings?: SharedSettings | undefined
-  readonly clock?: { readonly wallMs: number; readonly nowMs: number } | undefined
+  readonly settings: SharedSettings
+  readonly clock: { readonly wallMs: number; readonly nowMs: number }
 }
 
 /** The settings of a node on which the safety of other nodes depends (peers/peer-settings.ts). */
@@ -125,7 +124,7 @@ export interface VisibleMessage {
   readonly index: number
   /** The timestamp of the receiver's report, at which its lease starts. Undefined if no lease is granted. */
   readonly stampMs?: number | undefined
-  /** The length of that lease. Absent from an older version. */
+  /** The length of that lease, if one is granted. */
   readonly leaseMs?: number | undefined
 }
 

@@ -32,7 +32,7 @@ export interface LocalMember {
   readonly firstNode?: NodeName | undefined
   /** The configured site, which counts only when the node founds or joins a cluster. Default: `DEFAULT_SITE`. */
   readonly site?: string | undefined
-  /** The feature flags that the software supports. Default: all. Tests restrict them to imitate an older release. */
+  /** The feature flags that the software supports. Default: all. Tests restrict them to imitate the previous release. */
   readonly featureFlags?: readonly string[]
 }
 

@@ -10,7 +10,8 @@
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
 import { assertNever, type Lineage, type NodeId } from '@warren/kernel'
-import { type Command, hasCapability, type MemberRecord, memberState, possibleSplitRecord } from '@warren/model'
+import { type Command, type MemberRecord, memberState, possibleSplitRecord } from '@warren/model'
+import { asReadableDeclaration, mayLackFlagAfterOutage } from '../formats/disabled-flags.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
 import { replacementRecord } from '../replicas/member-replacement.ts'
@@ -97,7 +98,8 @@ export class LeaderDuties {
   checkMembers(): void {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') return
-    if (this.#mayLackFlagAfterOutage()) return
+    // A node that starts lineages cannot wait: SPLIT-1 needs the members that the entry of a new lineage takes down.
+    if (mayLackFlagAfterOutage(this.#host) && !this.#startsLineages()) return
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
       const state = memberState(member)
@@ -204,7 +206,7 @@ export class LeaderDuties {
     if (isOnlyUnreachable && !hasExited && (this.#host.isLeased(id) || this.#handOver(id))) return
     log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere, hasExited) })
     if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)
-    const mayReturn = isOnlyUnreachable && !hasExited && this.#hasTwoStages()
+    const mayReturn = isOnlyUnreachable && !hasExited
     this.#declare(mayReturn ? 'nodeUnreachable' : 'nodeDown', member)
   }
 
@@ -250,35 +252,20 @@ export class LeaderDuties {
     const done = (): void => void this.#proposed.delete(id)
     this.#proposed.add(id)
     const restarted = kind === 'nodeDown' ? this.#restartedMembers().filter(({ node }) => node !== id) : []
-    if (restarted.length > 0) this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns, restarted }, done)
-    else if (this.#hasTwoStages()) this.#host.propose({ kind, node: id, incarnation, returns }, done)
-    else this.#host.propose({ kind: 'nodeDown', node: id, incarnation }, done)
-  }
-
-  /** OUTAGE-1. A restarted leader has applied the last entries before the outage only with an entry of its own term. */
-  #mayLackFlagAfterOutage(): boolean {
-    const { metadata, node, self } = this.#host
-    const own = metadata.member(self.id)
-    const hasRestarted = own?.running === true && own.incarnation < self.incarnation
-    if (!hasRestarted || hasCapability(metadata.featureFlags, 'comparesLogs')) return false
-    if (this.#startsLineages()) return false // SPLIT-1 needs the members that the entry of a new lineage takes down.
-    return node.termAt(metadata.appliedIndex) !== node.term
+    const member = { node: id, incarnation, returns }
+    const command = restarted.length > 0 ? ({ kind: 'nodeDown', ...member, restarted } as const) : { kind, ...member }
+    this.#host.propose(asReadableDeclaration(this.#host.metadata, command), done)
   }
 
   /** OUTAGE-1. The members that are listed as running in an earlier incarnation than their present one, this node included. */
   #restartedMembers(): NonNullable<Extract<Command, { kind: 'nodeDown' }>['restarted']> {
     const { metadata, detector, self } = this.#host
-    if (!hasCapability(metadata.featureFlags, 'comparesLogs')) return []
     return [...metadata.members()]
       .filter(
         ({ id, running, incarnation }) =>
           running && (id === self.id ? self.incarnation : detector.incarnation(id)) > incarnation,
       )
       .map(({ id, incarnation }) => ({ node: id, incarnation }))
-  }
-
-  #hasTwoStages(): boolean {
-    return hasCapability(this.#host.metadata.featureFlags, 'awaitsUnreachableNodes')
   }
 
   /** SPLIT-1 */

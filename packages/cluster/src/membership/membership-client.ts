@@ -9,16 +9,13 @@ import type { AskError, ControlLanes, DuplicateRefusal, Peer, PeerAddress } from
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerRequests } from '../peers/peer-requests.ts'
 import {
-  GROUPS_UNSUPPORTED,
   JOIN,
   type JoinQuestion,
   type JoinRefusal,
-  joinRequestFor,
   LEAVE,
   type LeaveQuestion,
   type LeaveRefusal,
   MEMBERSHIP,
-  SITES_UNSUPPORTED,
 } from '../protocol/membership-messages.ts'
 import { askPeer, nonMemberQuestion } from '../protocol/request-type.ts'
 
@@ -56,13 +53,8 @@ export function joinCluster(
   const { id, name, role, host, clusterPort, site, firstNode, featureFlags = FEATURE_FLAG_NAMES } = options.self
   const where = { host, clusterPort, featureFlags, site, firstNode }
   const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
-  const type = joinRequestFor(question)
-  const request = { ...nonMemberQuestion(type, question), expectedId: options.seed.id, asId: options.asId }
+  const request = { ...nonMemberQuestion(JOIN, question), expectedId: options.seed.id, asId: options.asId }
   options.lanes.ask(options.seed, request, (response) => {
-    if (!response.ok && type !== JOIN && isUnknownInOlderNodeText(response.error, type.name))
-      return done(
-        fail({ kind: 'joinRefused', refusal: firstNode === undefined ? SITES_UNSUPPORTED : GROUPS_UNSUPPORTED }),
-      )
     if (!response.ok) return done(response)
     const answer = JOIN.answer.decode(response.value.payload)
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error }))
@@ -76,11 +68,6 @@ export function joinCluster(
         return done(fail({ kind: 'unavailable', text: answer.value.text }))
     }
   })
-}
-
-/** A release without sites reports an unknown request only by naming it in the text of a refusal. */
-function isUnknownInOlderNodeText(error: AskError, request: string): boolean {
-  return error.kind === 'refused' && error.text.includes(request)
 }
 
 export type LeaveError =

@@ -6,7 +6,7 @@
  * taken it for exited, or may not have missed it at all.
  */
 
-import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
 import {
   type Command,
   DEFAULT_SITE,
@@ -23,8 +23,7 @@ import type { Peer } from '../interfaces/control.ts'
 import type { RequestDone } from '../interfaces/metadata-access.ts'
 import {
   JOIN,
-  JOIN_GROUP,
-  JOIN_SITE,
+  JOIN_NAMES,
   type JoinAnswer,
   type JoinQuestion,
   LEAVE,
@@ -66,7 +65,6 @@ const JOB_TIMEOUT_MS = 8000 // Shorter than the requester's timeout.
 const STALE_REPORT_MS = 6500
 const FORWARD_TIMEOUT_MS = 9000
 const JOBS_MAX = 100
-const NEWER_JOINS = [JOIN_SITE.name, JOIN_GROUP.name]
 const YIELDING_TEXT = 'this side of a partition has lost and is rejoining the other: retry on another node'
 const REPLACED_TEXT =
   'member replaced by a node of the same name: its unreplicated queues continue without their messages'
@@ -87,8 +85,8 @@ export class MembershipCoordinator {
     this.#host = host
     this.#startsLineages = startsLineages
     this.#replacement = new MemberReplacement(host)
-    for (const type of [JOIN, JOIN_SITE, JOIN_GROUP])
-      this.#handleAtLeader(type, (question, answer) => this.#join(question, answer))
+    for (const name of JOIN_NAMES)
+      this.#handleAtLeader({ ...JOIN, name }, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
     this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
     this.#handleAtLeader(REJOIN, (question, answer) => this.#rejoin(question, answer))
@@ -124,9 +122,7 @@ export class MembershipCoordinator {
         return question.ok ? decide(question.value, answer) : answer(question)
       }
       const relay: RequestDone = (response) => {
-        // The refusal tells a joining node that the leader runs an older version.
         if (response.ok) answer(response)
-        else if (NEWER_JOINS.includes(type.name) && response.error.kind === 'refused') answer(fail(response.error.text))
         else unavailable(answer, response.error.text)
       }
       return requests.request(leader, type.name, payload, relay, FORWARD_TIMEOUT_MS)
@@ -134,7 +130,7 @@ export class MembershipCoordinator {
   }
 
   #join(question: JoinQuestion, answer: Answer): void {
-    const { id, name, role, host, clusterPort, featureFlags = [], joined, site = DEFAULT_SITE, firstNode } = question
+    const { id, name, role, host, clusterPort, featureFlags, joined, site = DEFAULT_SITE, firstNode } = question
     const replacing = { question, patienceEndsMs: this.#host.clock.nowMs() + STALE_REPORT_MS, isPending: false }
     this.#enqueue(answer, () => {
       const { self, metadata } = this.#host
@@ -292,7 +288,7 @@ export class MembershipCoordinator {
 
   /** Readmits a member from another lineage. It may discard its log and its votes, so it must become a learner first. */
   #rejoin(question: RejoinQuestion, answer: Answer): void {
-    const { id, lineage = FOUNDING_LINEAGE, position } = question
+    const { id, lineage, position } = question
     let recording: 'notBegun' | 'pending' | 'ended' = 'notBegun'
     this.#enqueue(answer, () => {
       const { node, metadata, log } = this.#host
@@ -302,7 +298,7 @@ export class MembershipCoordinator {
       if (metadata.unfinished?.command.kind === 'startLineage' && metadata.member(id)?.running !== true) return 'again'
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
-      if (wasReplaced(metadata, id) && question.isRunning !== true)
+      if (wasReplaced(metadata, id) && !question.isRunning)
         return unavailable(answer, 'a replaced member must join first') // WIPED-5
       const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
       const history = { lineages, promotions: this.#host.promotions.reported.promotions }
@@ -310,7 +306,7 @@ export class MembershipCoordinator {
       const record = recording === 'notBegun' ? this.#missingSplitRecord(question) : undefined
       if (record !== undefined) {
         recording = 'pending'
-        // A refusal must not prevent the merge: the cluster may lack the feature flag for parameters.
+        // A refusal, as by a full disk, must not prevent the merge.
         this.#host.propose(record, () => {
           recording = 'ended'
         })
@@ -332,8 +328,7 @@ export class MembershipCoordinator {
    */
   #endAbsences({ id: requester, lineage }: RejoinQuestion): boolean {
     const { metadata, vitals } = this.#host
-    const isOfSide = (id: NodeId): boolean =>
-      id === requester || (lineage !== undefined && vitals(id)?.lineage === lineage)
+    const isOfSide = (id: NodeId): boolean => id === requester || vitals(id)?.lineage === lineage
     const absent = [...metadata.members()].filter((member) => mayMemberReturn(member) && isOfSide(member.id))
     for (const { id, incarnation, returns } of absent)
       this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns }, () => {})
@@ -341,12 +336,12 @@ export class MembershipCoordinator {
   }
 
   /** SPLIT-2. A member that starts in an earlier lineage of this history has only been down. */
-  #missingSplitRecord({ id, lineage = FOUNDING_LINEAGE, isRunning }: RejoinQuestion): Command | undefined {
+  #missingSplitRecord({ id, lineage, isRunning }: RejoinQuestion): Command | undefined {
     const { metadata } = this.#host
     const member = metadata.member(id)
     const isEarlier = lineage === FOUNDING_LINEAGE || metadata.lineages.some((one) => one.lineage === lineage)
     if (member?.isStandby === true) return undefined // A standby member leads no queue, and serves no client.
-    if (member === undefined || (isEarlier && isRunning !== true) || !this.#startsLineages()) return undefined
+    if (member === undefined || (isEarlier && !isRunning) || !this.#startsLineages()) return undefined
     const record = possibleSplitRecord(member)
     return metadata.parameter(record)?.value === record.value ? undefined : record
   }

@@ -4,20 +4,13 @@ import {
   type Command,
   DEFAULT_SITE,
   domainErrorText,
-  flagFor,
-  hasCapability,
   type MemberRecord,
   type Metadata,
   namedNodes,
   removalLoss,
 } from '@warren/model'
 import type { Configuration } from '@warren/raft'
-import {
-  GROUPS_UNSUPPORTED,
-  type JoinQuestion,
-  type JoinRefusal,
-  type LeaveRefusal,
-} from '../protocol/membership-messages.ts'
+import type { JoinQuestion, JoinRefusal, LeaveRefusal } from '../protocol/membership-messages.ts'
 
 /** Returns undefined if the node may join, and 'member' if it already is one. */
 export function checkJoin(
@@ -56,7 +49,6 @@ export function checkSite(
 export function checkNodeGroup(metadata: Metadata, question: JoinQuestion): JoinRefusal | undefined {
   const { name, role, firstNode, site = DEFAULT_SITE } = question
   if (firstNode === undefined) return undefined
-  if (!hasCapability(metadata.featureFlags, 'runsNodeGroups')) return GROUPS_UNSUPPORTED
   if (role !== 'ram') return { kind: 'siteRefused', text: `the additional node ${name} must be a ram node` }
 
   const first = [...metadata.allMembers()].find((member) => member.name === firstNode)
@@ -150,7 +142,7 @@ export function lastCopyText(metadata: Metadata, leaver: NodeId): string | undef
     if (loss.kind === 'standbyReplica' && loss.isLast && state === 'down')
       return domainErrorText({ kind: 'lastCopy', queue: name, vhost }).text
     if (loss.kind !== 'messages' || loss.standby !== 'discarded') continue
-    return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': move the queue, or enable the feature flag ${flagFor('restoresFromStandby')}`
+    return `the standby site would delete the last copy of queue '${name}' in vhost '${vhost}': finish the upgrade first`
   }
   return undefined
 }

@@ -26,6 +26,7 @@ function starting(changes = [], options = {}) {
   const results = []
   const startUp = new StartUp(
     node.host,
+    { ensureEnabled: () => true },
     { newContacts: new Set(), timeoutMs: 60_000, needsLeader: false, ...options },
     (result) => results.push(result),
   )

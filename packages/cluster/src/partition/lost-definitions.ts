@@ -4,14 +4,13 @@
  * used in between.
  *
  * The saved form is a list of proposals, each after its length. The first has the `MergeOrigin` as JSON in place of a
- * proposer, which older versions leave empty and do not read.
+ * proposer, or an empty text if the origin is unknown.
  */
 import { type Lineage, type Log, ok, type Result, type Timers } from '@warren/kernel'
 import {
   type Command,
   decodeProposal,
   encodeProposal,
-  flagFor,
   type MergeDefinition,
   type MergeOrigin,
   type Metadata,
@@ -154,28 +153,24 @@ function proposeAll(
 ): void {
   let [sent, open, changed] = [0, 0, 0]
   let isUnavailable = false
-  let isDisabled = false
   const told = (definition: MergeDefinition, outcome: ProposeOutcome): void => {
     open -= 1
     if (outcome.ok) changed += outcome.value.changed ? 1 : 0
     else if (outcome.error.kind === 'unavailable') isUnavailable = true
-    else if (outcome.error.kind === 'featureFlagDisabled' && outcome.error.flag === flagFor('mergesDefinitions')) {
-      isDisabled = true
-    } else {
+    else {
       const object = describe(definition.command)
       log.warn('change from the losing side of a partition not merged', { ...object, reason: outcome.error })
     }
     more()
   }
   const more = (): void => {
-    while (open < PENDING_MAX && sent < definitions.length && !isUnavailable && !isDisabled && !isOver()) {
+    while (open < PENDING_MAX && sent < definitions.length && !isUnavailable && !isOver()) {
       const definition = definitions[sent] as MergeDefinition // Within bounds.
       sent += 1
       open += 1
       access.propose(definition, (outcome) => told(definition, outcome))
     }
     if (open > 0) return
-    if (isDisabled) log.warn('changes from the losing side of a partition not merged: a feature flag is not enabled')
     done(isUnavailable || isOver() ? undefined : changed)
   }
   more()

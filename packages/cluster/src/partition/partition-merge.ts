@@ -24,16 +24,11 @@ import { FEATURE_FLAG_NAMES, FOUNDING_LINEAGE } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { ownLogPosition } from '../membership/follow-lineage.ts'
-import {
-  type JoinQuestion,
-  joinRequestFor,
-  MEMBERSHIP,
-  type MembershipQuestion,
-} from '../protocol/membership-messages.ts'
+import { JOIN, type JoinQuestion, MEMBERSHIP, type MembershipQuestion } from '../protocol/membership-messages.ts'
 import {
   REJOIN,
   REJOIN_TIMEOUT_MS,
-  type RejoinAnswer,
+  type RejoinVerdict,
   type RejoinQuestion,
   SIDE,
   type SideAnswer,
@@ -271,16 +266,14 @@ export class PartitionMerge {
     // A leader without a majority is about to step down and join, which it could not if the other side were yielding.
     if (!reachesMajority(host)) return
     // Sides that cannot be merged stay as they are, whichever has more clients later.
-    if (theirs.apartFrom?.includes(ours.lineage) === true) {
+    if (theirs.apartFrom.includes(ours.lineage)) {
       this.#continueSeparately(theirs.lineage)
       return
     }
     // After a refused win, this side does not stop when its clients disconnect, unless the sides can merge again.
-    const sharesNode = theirs.members?.some(({ id }) => isOnThisSide(host, id)) === true
+    const sharesNode = theirs.members.some(({ id }) => isOnThisSide(host, id))
     const isSeparate = theirs.lineage === this.#removedBy && !sharesNode
-    // A higher lineage is compared only if it does not list this side, and an older version would yield regardless.
-    const mayWin = theirs.lineage < ours.lineage || theirs.members !== undefined
-    const weWin = mayWin && winsOver(ours, theirs)
+    const weWin = winsOver(ours, theirs)
     if (!isSeparate) {
       host.log.warn('partition healed: choosing the winning side', {
         ours: figuresOf(ours),
@@ -370,7 +363,7 @@ export class PartitionMerge {
   }
 
   /** PROMOTE-6 */
-  #joinPromoted(asked: Peer, answer: Exclude<RejoinAnswer, { kind: 'unavailable' }>): void {
+  #joinPromoted(asked: Peer, answer: RejoinVerdict): void {
     if (answer.kind === 'come') this.#follow(answer, answer)
     else this.#handleNotListed(asked, answer)
   }
@@ -387,8 +380,8 @@ export class PartitionMerge {
     host.followLineage(lineage)
   }
 
-  #stayApart(answer: RejoinAnswer): void {
-    const lineage = answer.kind === 'come' ? answer.lineage : (answer.lineages?.at(-1)?.lineage ?? FOUNDING_LINEAGE)
+  #stayApart(answer: RejoinVerdict): void {
+    const lineage = answer.kind === 'come' ? answer.lineage : (answer.lineages.at(-1)?.lineage ?? FOUNDING_LINEAGE)
     this.#apartFrom.add(lineage)
     this.#yield = undefined
     this.#host.log.error(
@@ -400,7 +393,7 @@ export class PartitionMerge {
     )
   }
 
-  #follow({ lineage, members }: Superseded, answer: RejoinAnswer): void {
+  #follow({ lineage, members }: Superseded, answer: RejoinVerdict): void {
     const host = this.#host
     const { promotions } = answer
     this.#isOver = true
@@ -415,7 +408,7 @@ export class PartitionMerge {
    * Handles a side that does not list this node. If the node joined recently, that side may never have known it, so it
    * asks to join. Otherwise it has been removed.
    */
-  #handleNotListed(asked: Peer, rejoinAnswer: RejoinAnswer): void {
+  #handleNotListed(asked: Peer, rejoinAnswer: RejoinVerdict): void {
     const host = this.#host
     const isPromoted = host.promotions.leadOf(rejoinAnswer) > 0 // PROMOTE-6
     const joined = isPromoted ? host.metadata.joinOf(host.self.id) : host.metadata.recentJoinOf(host.self.id)
@@ -429,7 +422,7 @@ export class PartitionMerge {
     const where = { host: address, clusterPort, featureFlags, joined, site: host.metadata.member(id)?.site }
     const question: JoinQuestion = { id, formerId: id, name, role, firstNode, ...where }
     this.#isAsking = true
-    host.query(asked.id, { ...joinRequestFor(question), timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
+    host.query(asked.id, { ...JOIN, timeoutMs: REJOIN_TIMEOUT_MS }, question, (answer) => {
       this.#isAsking = false
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind !== 'refused') {

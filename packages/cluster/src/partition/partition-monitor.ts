@@ -3,7 +3,7 @@
  * the election of a side and the merge of lineages.
  */
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import { drawLineage, hasCapability, type NodeIncarnation } from '@warren/model'
+import { drawLineage, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
@@ -152,8 +152,7 @@ export class PartitionMonitor {
 
   #startOwnLineage(): void {
     const host = this.#host
-    // Members that lack the feature flag could not decode the start of a lineage.
-    if (!this.#policy.isCutOff || !hasCapability(host.metadata.featureFlags, 'continuesWithoutMajority')) return
+    if (!this.#policy.isCutOff) return
     if (host.standbyVoters().length > 0) return // VOTES-2
     const lineage = drawLineage(host.random, host.metadata.lineages)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })

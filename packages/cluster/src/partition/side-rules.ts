@@ -4,44 +4,41 @@ import type { NodeId } from '@warren/kernel'
 import { forkIndex, historyPointOf } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
-import type { RejoinAnswer, SideAnswer } from '../protocol/partition-messages.ts'
+import type { RejoinVerdict, SideAnswer } from '../protocol/partition-messages.ts'
 
 /** The most queues that one log line names. */
 const LOGGED_MAX = 100
 
-export function figuresOf({ members: _members, apartFrom: _apartFrom, ...figures }: SideAnswer): SideAnswer {
+export function figuresOf({
+  members: _members,
+  apartFrom: _apartFrom,
+  ...figures
+}: SideAnswer): Omit<SideAnswer, 'members' | 'apartFrom'> {
   return figures
 }
 
 /**
  * Whether the other side runs a node that this side has removed, or lists one and no member that this side is missing.
  * A removed node is a non-member whose join this side has applied; a join that is no longer recorded had reached all
- * members. An older version sends no list, so the safe answer is true.
+ * members.
  */
 export function isRemovedSide(host: ClusterHost, { members }: SideAnswer): boolean {
-  if (members === undefined) return true
   const { metadata } = host
   const removed = members.filter(({ id, joined }) => {
     if (metadata.member(id) !== undefined) return false
     return joined === undefined || (joined.index <= metadata.appliedIndex && metadata.includes(joined))
   })
   const listsMissingMember = members.some(({ id }) => metadata.member(id) !== undefined && !isOnThisSide(host, id))
-  return listsMissingMember ? removed.some(({ running }) => running !== false) : removed.length > 0
+  return listsMissingMember ? removed.some(({ running }) => running) : removed.length > 0
 }
 
-/**
- * Whether this node has forgotten changes that the responder's history lacks. An older version does not describe its
- * history. A side forgets such changes once it misses no disc node of the other side, so that is checked instead.
- */
-export function wouldLoseChanges(host: ClusterHost, answer: RejoinAnswer): boolean {
-  const { metadata } = host
-  if (answer.lineages !== undefined) return metadata.forgottenUpTo >= forkIndex(metadata.lineages, answer.lineages)
-  if (answer.kind !== 'come' || metadata.forgottenUpTo < (metadata.lineages.at(-1)?.since ?? 1)) return false
-  return !answer.members.some(({ id }) => metadata.member(id)?.role === 'disc' && !isOnThisSide(host, id))
+/** Whether this node has forgotten changes that the responder's history lacks. */
+export function wouldLoseChanges({ metadata }: ClusterHost, { lineages }: RejoinVerdict): boolean {
+  return metadata.forgottenUpTo >= forkIndex(metadata.lineages, lineages)
 }
 
 /** For a node that joins a promoted site although it has forgotten changes. Only new queues can still be identified. */
-export function logForgottenChanges({ metadata, log }: ClusterHost, { lineages = [] }: RejoinAnswer): void {
+export function logForgottenChanges({ metadata, log }: ClusterHost, { lineages }: RejoinVerdict): void {
   const fork = forkIndex(metadata.lineages, lineages)
   const queues = [...metadata.queues()].filter(({ uid, durable }) => {
     const { index } = historyPointOf(metadata, uid)

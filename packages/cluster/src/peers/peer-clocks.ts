@@ -11,10 +11,6 @@ export class PeerClocks {
   }
 
   record(node: NodeId, reading: Heartbeat['clock']): void {
-    if (reading === undefined) {
-      this.forget(node)
-      return
-    }
     const offset = this.#offsets.get(node) ?? new ClockOffset()
     this.#offsets.set(node, offset)
     offset.sample(reading.wallMs, reading.nowMs, this.#clock.wallMs(), this.#clock.nowMs())

@@ -10,8 +10,6 @@
  * MIXED-3 One of those nodes votes for the next leader. Each node therefore reports when the leases that it has confirmed
  * end, also those from before its interval was lowered or it was restarted.
  * MIXED-4 If any node continues without a majority, all nodes allow for a second lineage.
- *
- * An older version reports nothing, and is taken to have this node's configuration.
  */
 import type { Clock, NodeId } from '@warren/kernel'
 import type { SharedSettings } from '../interfaces/control.ts'
@@ -33,8 +31,7 @@ export class PeerSettings {
   /** The shortest interval of this node and its peers. */
   shortestMs: number
   readonly #options: PeerSettingsOptions
-  /** Undefined for a peer of an older version. */
-  readonly #reports = new Map<NodeId, SharedSettings | undefined>()
+  readonly #reports = new Map<NodeId, SharedSettings>()
   /** When the leases end that this node and its peers have confirmed under longer intervals. */
   #ownLeasesEndMs: number
   #peerLeasesEndMs = Number.NEGATIVE_INFINITY
@@ -62,9 +59,8 @@ export class PeerSettings {
   }
 
   /** Returns true if the peers need a new report at once. */
-  record(node: NodeId, report: SharedSettings | undefined): boolean {
-    const leasesLeftMs = report?.leasesLeftMs ?? this.configuredLeaseMs
-    this.#peerLeasesEndMs = Math.max(this.#peerLeasesEndMs, this.#options.clock.nowMs() + leasesLeftMs)
+  record(node: NodeId, report: SharedSettings): boolean {
+    this.#peerLeasesEndMs = Math.max(this.#peerLeasesEndMs, this.#options.clock.nowMs() + report.leasesLeftMs)
     const [intervalMs, confirmedLeaseMs] = [this.intervalMs, this.#confirmedLeaseMs]
     this.#reports.set(node, report)
     this.#derive()
@@ -83,17 +79,12 @@ export class PeerSettings {
 
   /** The longest time between two heartbeats of a healthy peer. */
   expectedMs(node: NodeId): number {
-    return this.#isOlder(node) ? this.#options.heartbeatMs : Math.min(this.intervalMs, this.#intervalOf(node))
-  }
-
-  /** The length of a lease between this node and an older version. */
-  get configuredLeaseMs(): number {
-    return LEASE_HEARTBEATS * this.#options.heartbeatMs
+    return Math.min(this.intervalMs, this.#intervalOf(node))
   }
 
   /** MIXED-2. The length of a lease that this node grants to a peer or to itself. */
-  leaseMs(node: NodeId): number {
-    return this.#isOlder(node) ? this.configuredLeaseMs : LEASE_HEARTBEATS * this.shortestMs
+  get leaseMs(): number {
+    return LEASE_HEARTBEATS * this.shortestMs
   }
 
   /** MIXED-3. For a new leader: the time after which all leases of its predecessors have ended. */
@@ -102,7 +93,7 @@ export class PeerSettings {
     let longestMs = LEASE_HEARTBEATS * this.intervalMs
     for (const [node, report] of this.#reports) {
       const leaseMs = LEASE_HEARTBEATS * this.#intervalOf(node)
-      longestMs = Math.max(longestMs, Math.min(leaseMs, report?.leasesLeftMs ?? leaseMs))
+      longestMs = Math.max(longestMs, Math.min(leaseMs, report.leasesLeftMs))
     }
     const formerEndMs = Math.max(this.#ownLeasesEndMs, this.#peerLeasesEndMs)
     return Math.max(longestMs, formerEndMs - this.#options.clock.nowMs())
@@ -118,7 +109,7 @@ export class PeerSettings {
     this.#ownLeasesEndMs = Math.max(this.#ownLeasesEndMs, clock.nowMs() + this.#confirmedLeaseMs) // MIXED-3
     let [intervalMs, shortestMs, longestMs] = [heartbeatMs, heartbeatMs, 0]
     for (const [node, report] of this.#reports) {
-      intervalMs = Math.min(intervalMs, report?.configuredMs ?? heartbeatMs)
+      intervalMs = Math.min(intervalMs, report.configuredMs)
       shortestMs = Math.min(shortestMs, this.#intervalOf(node))
       longestMs = Math.max(longestMs, this.#intervalOf(node))
     }
@@ -128,15 +119,11 @@ export class PeerSettings {
   }
 
   #intervalOf(node: NodeId): number {
-    return this.#reports.get(node)?.intervalMs ?? (this.#isOlder(node) ? this.#options.heartbeatMs : this.intervalMs)
-  }
-
-  #isOlder(node: NodeId): boolean {
-    return this.#reports.has(node) && this.#reports.get(node) === undefined
+    return this.#reports.get(node)?.intervalMs ?? this.intervalMs
   }
 
   #someReport(holds: (report: SharedSettings) => boolean): boolean {
-    for (const report of this.#reports.values()) if (report !== undefined && holds(report)) return true
+    for (const report of this.#reports.values()) if (holds(report)) return true
     return false
   }
 }

@@ -150,11 +150,7 @@ export class ProcessGuard {
     const { accepted, dials } = this.#member(peer.id)
     const isConnected = this.#ports.isConnected(peer.id)
 
-    if (result.kind === 'answered' && processOf(result.peer) !== processOf(peer)) {
-      // DUPLICATE-1. A process of an older release looks like another one after a restart of its application.
-      const mayBeSame = peer.process === undefined && result.peer.name === peer.name
-      return mayBeSame ? 'wait' : 'copy'
-    }
+    if (result.kind === 'answered' && processOf(result.peer) !== processOf(peer)) return 'copy' // DUPLICATE-1
     // The caller has the port and the IP address of the previous process, whose open streams have only not timed out yet.
     if (result.kind === 'answered' && (accepted?.source ?? source) === source) return 'accept'
     if (isConnected) return 'wait' // DUPLICATE-2
@@ -262,7 +258,6 @@ export function duplicateText(member: NodeName, { host, clusterPort }: PeerAddre
     : `another process with this node's id may still be running, as ${where}: this node waits until that process has ended`
 }
 
-/** An older release sends no process id. */
-function processOf({ id, name, incarnation, process = `${name} ${incarnation}` }: PeerIdentity): string {
+function processOf({ id, process }: PeerIdentity): string {
   return `${id} ${process}`
 }

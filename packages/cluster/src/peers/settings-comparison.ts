@@ -1,6 +1,6 @@
 /**
  * Compares this node's settings with those of its peers, for findings. Two nodes exchange them when the later one starts,
- * and when they can reach each other again. An older version refuses the request, and is not compared.
+ * and when they can reach each other again.
  */
 import { type Log, type NodeId, ok } from '@warren/kernel'
 import type { MetadataAccess } from '../interfaces/metadata-access.ts'

@@ -13,8 +13,8 @@ export interface JoinQuestion {
   readonly role: MemberRole
   readonly host: string
   readonly clusterPort: number
-  /** The feature flags that the joining node supports. Default: none. */
-  readonly featureFlags?: readonly string[]
+  /** The feature flags that the joining node supports. */
+  readonly featureFlags: readonly string[]
   /** Where the node joined the other side of a partition. If this side includes that entry, it has removed the node. */
   readonly joined?: HistoryPoint
   /** Default: `DEFAULT_SITE`. */
@@ -42,7 +42,7 @@ export type LeaveAnswer =
   | { readonly kind: 'left' }
   | { readonly kind: 'refused'; readonly refusal: LeaveRefusal }
   | { readonly kind: 'unavailable'; readonly text: string }
-  /** An older node would wipe its data after a refusal that it does not know, so this one has the kind `unavailable`. */
+  /** The leaving node has the last copy of a queue (RESORT-7). */
   | { readonly kind: 'unavailable'; readonly text: string; readonly hasLastCopy: true }
 
 export interface MembershipQuestion {
@@ -70,7 +70,7 @@ export type StoppingAnswer = { readonly kind: 'done' } | { readonly kind: 'unava
 export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
   name: 'cluster.join',
   question: jsonObject((question) => {
-    const { id, formerId, name, host, role, featureFlags = [], site = DEFAULT_SITE, firstNode = name } = question
+    const { id, formerId, name, host, role, featureFlags, site = DEFAULT_SITE, firstNode = name } = question
     const hasFlags = Array.isArray(featureFlags) && featureFlags.every(isText)
     return (
       isPeer(question) &&
@@ -88,33 +88,8 @@ export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
   timeoutMs: 10_000,
 }
 
-/**
- * `JOIN` for a node that names its site. An older version would ignore the site, and admit a standby node as a primary
- * one. It refuses this request instead, because it does not know the name.
- */
-export const JOIN_SITE: RequestType<JoinQuestion, JoinAnswer> = { ...JOIN, name: 'cluster.joinSite' }
-
-/** `JOIN` for an additional node of a node group, which an older version would admit as a machine of its own. */
-export const JOIN_GROUP: RequestType<JoinQuestion, JoinAnswer> = { ...JOIN, name: 'cluster.joinGroup' }
-
-export const GROUPS_UNSUPPORTED: JoinRefusal = {
-  kind: 'siteRefused',
-  text: 'several nodes on a machine need the feature flag warren_0.5.0: upgrade all nodes of the cluster and enable it first',
-}
-
-export function joinRequestFor({
-  site = DEFAULT_SITE,
-  firstNode,
-}: JoinQuestion): RequestType<JoinQuestion, JoinAnswer> {
-  if (firstNode !== undefined) return JOIN_GROUP
-  return site === DEFAULT_SITE ? JOIN : JOIN_SITE
-}
-
-/** The refusal of `JOIN_SITE` by an older version. */
-export const SITES_UNSUPPORTED: JoinRefusal = {
-  kind: 'siteRefused',
-  text: 'the cluster runs a version of Warren without standby sites: upgrade all of its nodes and enable the feature flag warren_0.4.0, or remove cluster_site from this node',
-}
+/** A node of 0.7.0 uses one of the other names if it has a site, or is an additional node of a node group. */
+export const JOIN_NAMES: readonly string[] = [JOIN.name, 'cluster.joinSite', 'cluster.joinGroup']
 
 /** Asks the leader, through any member, to remove a member. */
 export const LEAVE: RequestType<LeaveQuestion, LeaveAnswer> = {
@@ -144,13 +119,7 @@ export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
 }
 
 /** The requests that a non-member may send. */
-export const NON_MEMBER_REQUESTS: readonly string[] = [
-  JOIN.name,
-  JOIN_SITE.name,
-  JOIN_GROUP.name,
-  LEAVE.name,
-  MEMBERSHIP.name,
-]
+export const NON_MEMBER_REQUESTS: readonly string[] = [...JOIN_NAMES, LEAVE.name, MEMBERSHIP.name]
 
 /** Whether the field `joined` is absent or a point in the history. */
 export function hasValidJoin(value: unknown): boolean {

@@ -15,8 +15,8 @@ export interface PositionAnswer {
   readonly isCutOff: boolean
   readonly term: number
   readonly index: number
-  /** The voters according to the responder's log. Older versions omit them. */
-  readonly voters?: readonly NodeId[]
+  /** The voters according to the responder's log. */
+  readonly voters: readonly NodeId[]
 }
 
 /** The figures by which two sides are compared. `leader` is null if the side has none or is yielding. */
@@ -28,14 +28,14 @@ export interface SideAnswer {
   readonly connections: number
   readonly nodes: number
   readonly firstName: NodeName
-  /** All members, and where the recent ones joined. Older versions omit them. */
-  readonly members?: readonly {
+  /** All members, and where the recent ones joined. */
+  readonly members: readonly {
     readonly id: NodeId
-    readonly running?: boolean
+    readonly running: boolean
     readonly joined: HistoryPoint | undefined
   }[]
   /** The lineages that this side can never join, because it has forgotten changes that they lack. */
-  readonly apartFrom?: readonly Lineage[]
+  readonly apartFrom: readonly Lineage[]
 }
 
 export interface YieldQuestion {
@@ -49,9 +49,9 @@ export interface YieldAnswer {
 
 export interface RejoinQuestion {
   readonly id: NodeId
-  /** The lineage that the requester leaves, and whether it is serving in it. Older versions omit both. */
-  readonly lineage?: Lineage
-  readonly isRunning?: boolean
+  /** The lineage that the requester leaves, and whether it is serving in it. */
+  readonly lineage: Lineage
+  readonly isRunning: boolean
   /** Set if the requester could keep its log and its incarnation. */
   readonly position?: LogPosition | undefined
 }
@@ -67,13 +67,14 @@ export interface LogPosition {
  * `come` means that the requester is not a voter in this lineage and may start in it with a blank log. With `keepsLog` it
  * may follow the lineage without a restart instead (LINEAGE-2).
  */
-export type RejoinAnswer = (
+export type RejoinAnswer = RejoinVerdict | { readonly kind: 'unavailable'; readonly text: string }
+
+export type RejoinVerdict = (
   | { readonly kind: 'come'; readonly lineage: Lineage; readonly members: readonly Peer[]; readonly keepsLog?: boolean }
   | { readonly kind: 'stranger' }
-  | { readonly kind: 'unavailable'; readonly text: string }
 ) & {
-  /** The lineages of the responder's history after the founding one. Older versions omit them. */
-  readonly lineages?: readonly LineageStart[]
+  /** The lineages of the responder's history after the founding one. */
+  readonly lineages: readonly LineageStart[]
   readonly promotions?: number | undefined
 }
 
@@ -81,8 +82,8 @@ export type RejoinAnswer = (
 export const POSITION: RequestType<undefined, PositionAnswer> = {
   name: 'cluster.position',
   question: NO_PAYLOAD,
-  answer: jsonObject(({ lineage, isCutOff, term, index }) => {
-    return [lineage, term, index].every(Number.isInteger) && typeof isCutOff === 'boolean'
+  answer: jsonObject(({ lineage, isCutOff, term, index, voters }) => {
+    return [lineage, term, index].every(Number.isInteger) && typeof isCutOff === 'boolean' && Array.isArray(voters)
   }),
   timeoutMs: 1000,
 }
@@ -91,7 +92,7 @@ export const POSITION: RequestType<undefined, PositionAnswer> = {
 export const SIDE: RequestType<undefined, SideAnswer> = {
   name: 'cluster.side',
   question: NO_PAYLOAD,
-  answer: jsonObject(({ lineage, connections, nodes, firstName, members = [], apartFrom = [], promotions = 0 }) => {
+  answer: jsonObject(({ lineage, connections, nodes, firstName, members, apartFrom, promotions = 0 }) => {
     if (!Array.isArray(apartFrom)) return false
     if (!Array.isArray(members) || !members.every((one) => typeof one?.id === 'string' && hasValidJoin(one)))
       return false
@@ -111,11 +112,14 @@ export const YIELD: RequestType<YieldQuestion, YieldAnswer> = {
 /** Asks a member of another lineage to readmit the sender, which will discard its Raft state. */
 export const REJOIN: RequestType<RejoinQuestion, RejoinAnswer> = {
   name: 'cluster.rejoin',
-  question: jsonObject(({ id, position }) => typeof id === 'string' && id !== '' && isAbsentOrPosition(position)),
-  answer: jsonObject((answer) => {
-    if (!Number.isInteger(answer.promotions ?? 0)) return false
-    if (answer.lineages !== undefined && !areLineages(answer.lineages)) return false
-    return answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger' || isUnavailable(answer)
+  question: jsonObject(
+    ({ id, lineage, position }) =>
+      typeof id === 'string' && id !== '' && Number.isInteger(lineage) && isAbsentOrPosition(position),
+  ),
+  answer: jsonObject((answer: Partial<Record<keyof RejoinVerdict, unknown>>) => {
+    if (isUnavailable(answer)) return true
+    if (!Number.isInteger(answer.promotions ?? 0) || !areLineages(answer.lineages)) return false
+    return answer.kind === 'come' ? hasMembersAndLineage(answer) : answer.kind === 'stranger'
   }),
   timeoutMs: REJOIN_TIMEOUT_MS,
 }

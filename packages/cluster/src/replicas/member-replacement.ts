@@ -16,8 +16,6 @@
 import { assertNever, type NodeId, type NodeName, type QueueUid } from '@warren/kernel'
 import {
   DEFAULT_SITE,
-  flagFor,
-  hasCapability,
   isBelowMinimum,
   type MemberRecord,
   needsMajority,
@@ -27,6 +25,7 @@ import {
   removalLoss,
   wasReplaced,
 } from '@warren/model'
+import { mayReplaceMembers } from '../formats/disabled-flags.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { JoinQuestion } from '../protocol/membership-messages.ts'
 
@@ -85,9 +84,9 @@ export class MemberReplacement {
 
   /** `member` must be down. Checks one slice of the queues, or only the queue that still is the obstacle. */
   obstacle(member: MemberRecord, { id, site = DEFAULT_SITE }: JoinQuestion): ReplacementObstacle | undefined {
-    const { featureFlags, sites, apart } = this.#host.metadata
-    if (!hasCapability(featureFlags, 'replacesWipedNodes'))
-      return { kind: 'refuse', reason: `the feature flag ${flagFor('replacesWipedNodes')} is disabled` }
+    const { sites, apart } = this.#host.metadata
+    if (!mayReplaceMembers(this.#host.metadata))
+      return { kind: 'refuse', reason: 'the upgrade of the cluster is unfinished' }
     if (member.isStandby || member.site !== site)
       return { kind: 'refuse', reason: 'only nodes of the primary site are replaced automatically' } // WIPED-3
     if (sites.switchover !== undefined) return { kind: 'wait', reason: 'a switchover is in progress' }

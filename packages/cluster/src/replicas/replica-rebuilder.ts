@@ -12,7 +12,6 @@ import {
   groupNodes,
   hostsReplica,
   type Metadata,
-  missingFlagFor,
   needsMajority,
   nodeGroupCount,
   type QueueRecord,
@@ -48,7 +47,6 @@ export class ReplicaRebuilder {
   /** The inputs of the last scan, if it found nothing to repair. */
   #completeAt: string | undefined = undefined
   #pending = 0
-  #hasWarned = false
 
   constructor(access: Access, settings: RebuildSettings, log: Log) {
     this.#access = access
@@ -67,7 +65,7 @@ export class ReplicaRebuilder {
     const { current: metadata } = this.#access
     const gone = this.#goneNodes(metadata, nowMs)
     const replaced = replacedNodes(metadata)
-    if (!this.#isEnabled(metadata, replaced) || !isLeader || this.#pending > 0 || this.#scan !== undefined) return
+    if (!this.#isEnabled(replaced) || !isLeader || this.#pending > 0 || this.#scan !== undefined) return
     if (gone.length + replaced.length === 0 && this.#settings.targetGroupSize === undefined) return
 
     const inputs = `${metadata.lineage} ${metadata.appliedIndex} ${gone.join()}`
@@ -111,14 +109,9 @@ export class ReplicaRebuilder {
     })
   }
 
-  #isEnabled({ featureFlags }: Metadata, replaced: readonly NodeName[]): boolean {
+  #isEnabled(replaced: readonly NodeName[]): boolean {
     const { afterMs, targetGroupSize } = this.#settings
-    if (afterMs === undefined && targetGroupSize === undefined && replaced.length === 0) return false
-    const flag = missingFlagFor(featureFlags, 'spreadsReplicas')
-    if (flag === undefined) return true
-    if (!this.#hasWarned) this.#log.warn('replicas are not rebuilt or added until a feature flag is enabled', { flag })
-    this.#hasWarned = true
-    return false
+    return afterMs !== undefined || targetGroupSize !== undefined || replaced.length > 0
   }
 
   #goneNodes(metadata: Metadata, nowMs: number): readonly NodeId[] {

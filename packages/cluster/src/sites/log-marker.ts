@@ -1,5 +1,6 @@
-import { hasCapability, isExemptFromMarkers, type MemberRecord, type Metadata } from '@warren/model'
+import { isExemptFromMarkers, type MemberRecord, type Metadata } from '@warren/model'
 import { markerData } from '../consensus/log-history.ts'
+import { hasPlainMarkers } from '../formats/disabled-flags.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 
 /** Appends an entry without a command to the leader's Raft log (DIVERGENCE-5). Returns false if that is impossible now. */
@@ -9,7 +10,7 @@ export function appendLogMarker(host: ClusterHost): boolean {
   if (node.role !== 'leader' || [...metadata.members()].some(({ id }) => isDiskFull(id))) return false
 
   const members = markedMembers(metadata)
-  const storedIndex = hasCapability(metadata.featureFlags, 'comparesLogs') ? indexStoredBy(host, members) : 0
+  const storedIndex = hasPlainMarkers(metadata) ? 0 : indexStoredBy(host, members)
   const markedNodes = storedIndex === 0 ? [] : members.map(({ id }) => id)
   const proposed = node.propose(markerData(node, storedIndex, markedNodes))
   wake()

@@ -11,6 +11,7 @@ import { formerOf } from '../arguments/former-queue.ts'
 import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
 import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { quorumDefaultsOf } from '../arguments/quorum-defaults.ts'
+import { followsOldRule } from '../formats/old-rules.ts'
 import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
 import { droppedQueueName, isReservedName } from '../schema/names.ts'
@@ -21,7 +22,6 @@ import { change, changeTo, type Decision, homeNodeDown, keep, refuse } from '../
 import { keyOf } from '../state/partition-rules.ts'
 import { place, placeGroup, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 export function decideChangeQueue(state: MetadataState, command: ChangeQueue): Decision {
   const before = state.queueByUid(command.uid)
@@ -133,7 +133,7 @@ function performChange(target: Change, before: QueueRecord, command: ChangeQueue
       droppedQueue,
       changedQueue(state, droppedQueue, droppedQueueChange(state, droppedQueue, command), index),
     )
-  if (hasCapability(state.featureFlags, 'mergesQueueChanges') && before.name !== command.name) {
+  if (!followsOldRule(state.featureFlags, 'queueChangesAreNotMerged') && before.name !== command.name) {
     state.recent.renameDestination(before.vhost, before.name, command.name, index)
   }
 }
@@ -145,8 +145,7 @@ function droppedQueueChange(
   { name, arguments: declared, quorumDefaults }: ChangeQueue,
 ): ChangeQueue {
   const groupSize = quorumDefaults?.groupSize
-  // An older node copies `x-quorum-priorities`, which has no effect until the flag is enabled.
-  const shared = hasCapability(state.featureFlags, 'storesQuorumDefaults')
+  const shared = !followsOldRule(state.featureFlags, 'quorumQueuesLackDefaults')
     ? withoutQuorumPriorities(declared)
     : declared
   const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, shared) }

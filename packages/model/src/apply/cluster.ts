@@ -1,5 +1,6 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import type {
   Bootstrap,
   EnableAllFeatureFlags,
@@ -10,13 +11,12 @@ import type {
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
-import { partedBefore } from '../state/parted.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
-import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
+import { rewriteForFlag } from './formats/flag-rewrites.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
-import { applyTargetGroupSizes, matchPoliciesAgain } from './policy.ts'
+import { updateQueue } from './policy.ts'
 import { cancelSwitchover, changePrimarySite, completeSwitchover } from './site.ts'
 import { addVhost } from './vhost.ts'
 
@@ -65,15 +65,8 @@ export function decideEnableAllFeatureFlags(state: MetadataState, { names, nodes
 }
 
 function enable(target: Change, name: string): void {
-  const { state } = target
   target.enableFeatureFlag(name)
-  if (name === flagFor('matchesLikeRabbitmq4')) matchPoliciesAgain(target)
-  if (name === flagFor('appliesTargetGroupSize')) applyTargetGroupSizes(target)
-  if (name !== flagFor('ordersSuccessors')) return
-  for (const queue of state.queuesNotAlone()) {
-    const known = partedBefore(state, queue)
-    if (known !== queue) target.replaceQueue(known)
-  }
+  rewriteForFlag(target, name, updateQueue)
 }
 
 /**
@@ -99,9 +92,9 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target) // SITE-6
 
-    const isOrdered = hasCapability(state.featureFlags, 'ordersSuccessors')
+    const isOrdered = !followsOldRule(state.featureFlags, 'successorsAreUnordered')
     const mayReturn =
-      apart !== undefined && apart.length > 0 && hasCapability(state.featureFlags, 'awaitsUnreachableNodes')
+      apart !== undefined && apart.length > 0 && !followsOldRule(state.featureFlags, 'unreachableIsDown')
     if (isOrdered) yield* takeAllDown(target, stayingNodes(state, command), mayReturn ? 'unreachable' : 'failed')
     for (const id of forgotten) {
       const member = state.members.get(id)

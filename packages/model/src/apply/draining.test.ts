@@ -13,8 +13,8 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 let replica: Replica
 

@@ -10,19 +10,11 @@ import {
 } from '../arguments/exchange-arguments.ts'
 import { type Difference, differentArgument, differentValue } from '../arguments/field-equality.ts'
 import { transactionalProblem } from '../arguments/transaction-arguments.ts'
+import { oldExchangeRefusal } from '../formats/old-refusals.ts'
 import type { DeclareExchange, DeclareQueue, DeleteExchange } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import {
-  DEDUPLICATION_EXCHANGE,
-  DELAYED_EXCHANGE,
-  EXCHANGE_TYPES,
-  type FeatureFlag,
-  QUORUM_QUEUES,
-  RABBITMQ_4_DEFINITIONS,
-  TRANSACTIONAL_EXCHANGE,
-} from '../schema/feature-flags.ts'
 import { DEFAULT_EXCHANGE, internalQueueName, isReservedName } from '../schema/names.ts'
-import type { ExchangeRecord, ExchangeType } from '../schema/record.ts'
+import type { ExchangeRecord } from '../schema/record.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
 import { removeExchange } from './binding.ts'
@@ -55,25 +47,15 @@ export function decideDeclareExchange(state: MetadataState, command: DeclareExch
   if (problem !== undefined) return refuse(problem)
   const text = type === 'x-transactional' ? transactionalProblem(command) : undefined
   if (text !== undefined) return refuse({ kind: 'invalidTransactionalExchange', problem: text })
-  const flag = flagsOf(command).find((one) => !state.featureFlags.has(one.name))?.name
-  if (flag !== undefined) return refuse({ kind: 'featureFlagDisabled', flag })
+  const hasQueue = internalQueueName({ type, name }) !== undefined
+  const oldRefusal = isPluginType(type) ? oldExchangeRefusal(state.featureFlags, type, hasQueue) : undefined
+  if (oldRefusal !== undefined) return refuse(oldRefusal)
   const { durable, autoDelete, internal, arguments: declared } = command
   return change((target) => {
     const exchange = target.addExchange({ vhost, name, type, durable, autoDelete, internal, arguments: declared })
     const own = declareInternalQueue(state, exchange)
     if (own !== undefined) addQueue(target, command.user === undefined ? own : { ...own, user: command.user })
   })
-}
-
-function flagsOf(exchange: DeclareExchange): readonly FeatureFlag[] {
-  const { type, name } = exchange
-  if (!isPluginType(type)) return []
-  const ofOwnQueue = internalQueueName({ type: type as ExchangeType, name }) === undefined ? [] : [QUORUM_QUEUES]
-  const ofType = type === 'x-delayed-message' ? [DELAYED_EXCHANGE] : []
-  if (type === 'x-message-deduplication') ofType.push(DEDUPLICATION_EXCHANGE)
-  if (type === 'x-local-random') ofType.push(RABBITMQ_4_DEFINITIONS)
-  if (type === 'x-transactional') ofType.push(TRANSACTIONAL_EXCHANGE)
-  return [EXCHANGE_TYPES, ...ofType, ...ofOwnQueue]
 }
 
 /** As in RabbitMQ, a missing exchange is not an error. */

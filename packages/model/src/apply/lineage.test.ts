@@ -1,5 +1,6 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { changeQueue, clusterAfter, nodeUnreachable, startLineage, wren } from '../builders.arbitrary.ts'
 import {
   allFlagsExcept,
@@ -15,7 +16,6 @@ import {
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 
 function start(lineage: number, node: NodeId, forgotten: readonly NodeId[] = []): Command {
   return { kind: 'startLineage', lineage: lineage as Lineage, node, forgotten }
@@ -96,7 +96,7 @@ describe('a node that continues alone', () => {
   test.each([
     [true, APART, undefined],
     [false, [], undefined],
-    [false, APART, allFlagsExcept(WARREN_0_4)],
+    [false, APART, allFlagsExcept(oldFlag('warren_0.4.0'))],
   ])('lets the others return only if they are apart and support it (%#)', (mayReturn, apart, flags) => {
     expect(clusterAfter([startLineage(hare, { apart })], flags).metadata.member(mole)?.mayReturn).toBe(mayReturn)
   })

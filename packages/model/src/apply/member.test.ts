@@ -1,9 +1,9 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, nodeUnreachable } from '../builders.arbitrary.ts'
 import { allFlagsExcept, clusterOf, hare, mole, vole } from '../metadata.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
-import { QUEUE_MAINTENANCE, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'
 
 function rename(id: NodeId, name: string): Command {
@@ -40,7 +40,7 @@ describe('the queues of a removed member', () => {
     [
       'remembers no size without the flag',
       'b',
-      { ...GROUP, featureFlags: allFlagsExcept(QUEUE_MAINTENANCE) },
+      { ...GROUP, featureFlags: allFlagsExcept(oldFlag('queue_maintenance')) },
       { formerGroupSize: undefined },
     ],
     ['forgets its former replica', 'd', { ...GROUP, parted: 'd' }, { parted: [], formerGroupSize: undefined }],
@@ -56,7 +56,7 @@ describe('the queues of a removed member', () => {
     [
       'promotes a running mirror without replica_succession',
       'a',
-      { ...ALL, ...WAITING, featureFlags: allFlagsExcept(REPLICA_SUCCESSION) },
+      { ...ALL, ...WAITING, featureFlags: allFlagsExcept(oldFlag('replica_succession')) },
       { leader: 'c' },
     ],
   ])('the removal %s', (_, id, placement, expected) => {

@@ -3,6 +3,7 @@
  * them.
  */
 import type { Incarnation, NodeName } from '@warren/kernel'
+import { oldRuleRefusal } from '../formats/old-refusals.ts'
 import { isMemberLive } from '../recovery/member-state.ts'
 import type { AddMember, RemoveMember, RenameMember, SetFailureDomain, SetMemberRole } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
@@ -14,7 +15,6 @@ import { assignStandbys, reassignStandbys } from '../state/sites/standby-placeme
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import { haveSameLabels } from '../state/spread.ts'
 import type { MetadataState } from '../state/state.ts'
-import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 import { clearReplacement, prepareReplacement } from './members/replaced-members.ts'
 import { leaveQueues, takeDown } from './node.ts'
 import { cancelSwitchover } from './site.ts'
@@ -72,9 +72,7 @@ function siteRefusal(state: MetadataState, node: NodeName, site: string): Domain
   if (sites.includes(site)) return undefined
 
   if (standbySite !== undefined || site === DEFAULT_SITE) return { kind: 'unknownSite', node, site, sites }
-  return hasCapability(state.featureFlags, 'hasStandbySite')
-    ? undefined
-    : { kind: 'featureFlagDisabled', flag: flagFor('hasStandbySite') }
+  return oldRuleRefusal(state.featureFlags, 'sitesAreRefused')
 }
 
 /** A running member is marked down first. */

@@ -16,8 +16,8 @@ import {
 } from '../metadata.arbitrary.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command, GrowSyncSet, NodeDown } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, MIRRORED_QUEUES } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const MEMBERS = [hare, mole, vole]
 let replica: Replica
@@ -201,10 +201,10 @@ test('the commands belong to the flag of mirrored queues', () => {
     expect(
       decodeProposal(
         bytes,
-        FEATURE_FLAG_NAMES.filter((name) => name !== MIRRORED_QUEUES.name),
+        FEATURE_FLAG_NAMES.filter((name) => name !== 'mirrored_queues'),
       ).ok,
     ).toBe(false)
-    expect(decodeProposal(bytes, [MIRRORED_QUEUES.name])).toMatchObject({ ok: true, value: { command } })
+    expect(decodeProposal(bytes, ['mirrored_queues'])).toMatchObject({ ok: true, value: { command } })
   }
 })
 

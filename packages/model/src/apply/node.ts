@@ -29,11 +29,11 @@
  * Its bindings are deleted with it. A change of the primary site passes the chain on to the new site's members (SITE-8).
  */
 import type { NodeId } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { hostsReplica } from '../recovery/copy-role.ts'
 import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
-import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
@@ -50,7 +50,7 @@ import {
   wouldEmptyFormerReplicas,
 } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
+import { missingFeatureFlags } from '../upgrades/flag-table.ts'
 import { removeExchange } from './binding.ts'
 import { afterOutage, restartedPeers } from './members/outage.ts'
 import { removeQueue } from './queue.ts'
@@ -238,7 +238,11 @@ export function leaveQueues(target: Change, node: NodeId): Steps {
  * tolerates no more failures, and usually means that the node's successor has its replica already.
  */
 function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: NodeId): number | undefined {
-  if (!hostsReplica(queue, node) || !needsMajority(queue) || !hasCapability(state.featureFlags, 'movesQueues'))
+  if (
+    !hostsReplica(queue, node) ||
+    !needsMajority(queue) ||
+    followsOldRule(state.featureFlags, 'groupSizesAreForgotten')
+  )
     return queue.formerGroupSize
   const size = replicaCount(queue)
   return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 ? size - 1 : size)
@@ -276,7 +280,7 @@ function successorOfRemoved(state: MetadataState, left: QueueRecord): NodeId | u
   const { parted, mirrors, ...queue } = left
   const syncSet = completeReplicas(left)
   const running = [...syncSet, ...parted.toReversed(), ...mirrors].find((node) => state.isRunning(node))
-  if (!hasCapability(state.featureFlags, 'ordersSuccessors')) return running ?? syncSet[0] ?? mirrors[0]
+  if (followsOldRule(state.featureFlags, 'successorsAreUnordered')) return running ?? syncSet[0] ?? mirrors[0]
   if (!queue.durable) return running // A node that is down has lost its copy of a transient queue.
   const best = syncSet.find((node) => state.isRunning(node)) ?? syncSet[0] ?? parted.at(-1)
   const mayLose = queue.settings.mirroring?.promoteOnFailure === 'always'

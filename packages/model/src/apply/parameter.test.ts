@@ -1,10 +1,10 @@
 import type { UserName, VhostName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addVhost, clearParameter, clusterAfter, nodeUnreachable, setParameter } from '../builders.arbitrary.ts'
 import { allFlagsExcept, bind, bootstrapped, declareQueue, hare, mole, toQueue, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { explained } from '../routing/routes.arbitrary.ts'
-import { EXACT_LIMITS, RABBITMQ_4_DEFINITIONS, SHOVEL_PROGRESS_FLAG, WARREN_0_4 } from '../schema/feature-flags.ts'
 import { COMMIT_QUEUE, EVENT_EXCHANGE, MQTT_RETAINED_QUEUE } from '../schema/names.ts'
 import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
 
@@ -75,13 +75,13 @@ describe('a shovel', () => {
     [
       'is deleted by a change before 0.4.0',
       [...STARTED, setParameter(SHOVEL, 's', 2)],
-      allFlagsExcept(WARREN_0_4),
+      allFlagsExcept(oldFlag('warren_0.4.0')),
       false,
     ],
     [
       'is an ordinary parameter without its flag',
       [PROGRESS, setParameter(SHOVEL, 's')],
-      allFlagsExcept(SHOVEL_PROGRESS_FLAG),
+      allFlagsExcept(oldFlag('shovel_progress')),
       true,
     ],
   ])('the progress %s', (_, commands, flags, isStored) => {
@@ -92,7 +92,7 @@ describe('a shovel', () => {
 describe('the limit max-queues', () => {
   const limitOf = (max: unknown) => setParameter(VHOST_LIMITS, LIMITS_NAME, { 'max-queues': max })
   const internalNamed = (name: string) => declareQueue(name, { serverNamed: true })
-  const OLDER = allFlagsExcept(EXACT_LIMITS)
+  const OLDER = allFlagsExcept(oldFlag('exact_limits'))
 
   test.each([
     [MQTT_RETAINED_QUEUE, undefined],
@@ -134,7 +134,7 @@ test('the event exchange keeps its bindings while parameters change', () => {
 })
 
 test('without its flag, the parameter of the event exchange is only stored', () => {
-  const replica = clusterAfter([setParameter('event-exchange', 'e')], allFlagsExcept(RABBITMQ_4_DEFINITIONS))
+  const replica = clusterAfter([setParameter('event-exchange', 'e')], allFlagsExcept(oldFlag('rabbitmq_4_definitions')))
 
   expect(replica.hasExchange(EVENT_EXCHANGE)).toBe(false)
   expect(replica.do(clearParameter('event-exchange', 'e')).changed).toBe(true)

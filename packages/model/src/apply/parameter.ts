@@ -4,10 +4,11 @@
  */
 
 import type { QueueName, UserName, VhostName } from '@warren/kernel'
+import { wasExchangeNotCreated } from '../formats/old-definitions.ts'
+import { followsOldRule } from '../formats/old-rules.ts'
 import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { RABBITMQ_4_DEFINITIONS, WARREN_0_5 } from '../schema/feature-flags.ts'
 import {
   COMMIT_QUEUE,
   EVENT_EXCHANGE,
@@ -21,7 +22,6 @@ import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMIT
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange } from './binding.ts'
 
 /**
@@ -29,8 +29,8 @@ import { removeExchange } from './binding.ts'
  * because their names are reserved: their messages reveal users and objects of every vhost.
  */
 const BROKER_EXCHANGES = new Map([
-  [EVENT_EXCHANGE_PARAMETER, { name: EVENT_EXCHANGE, flag: RABBITMQ_4_DEFINITIONS }],
-  [LOG_EXCHANGE_PARAMETER, { name: LOG_EXCHANGE, flag: WARREN_0_5 }],
+  [EVENT_EXCHANGE_PARAMETER, EVENT_EXCHANGE],
+  [LOG_EXCHANGE_PARAMETER, LOG_EXCHANGE],
 ])
 
 export function decideSetParameter(state: MetadataState, command: SetParameter, isMerged = false): Decision {
@@ -41,8 +41,8 @@ export function decideSetParameter(state: MetadataState, command: SetParameter, 
   if (known?.value === value) return keep()
 
   // A changed shovel decides itself which part of its progress still applies. A merged one follows its progress.
-  const keepsProgress = hasCapability(state.featureFlags, 'keepsShovelPositions') && (isMerged || known !== undefined)
-  const isProgress = component === SHOVEL_PROGRESS && hasCapability(state.featureFlags, 'storesShovelProgress')
+  const keepsProgress = !followsOldRule(state.featureFlags, 'shovelsLosePositions') && (isMerged || known !== undefined)
+  const isProgress = component === SHOVEL_PROGRESS && !followsOldRule(state.featureFlags, 'shovelProgressIsPlain')
   const isOrphan = isProgress && !state.parameters.has(parameterKey({ component: SHOVEL, vhost, name }))
   if (isOrphan && !keepsProgress) return keep()
 
@@ -67,7 +67,7 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
 function removeProgress(target: Change, { vhost, name }: SetParameter | ClearParameter): void {
   const { featureFlags, parameters } = target.state
   const progress = parameters.get(parameterKey({ component: SHOVEL_PROGRESS, vhost, name }))
-  if (progress !== undefined && hasCapability(featureFlags, 'storesShovelProgress')) target.removeParameter(progress)
+  if (progress !== undefined && !followsOldRule(featureFlags, 'shovelProgressIsPlain')) target.removeParameter(progress)
 }
 
 /** Returns an error if the vhost has reached its `max-queues` limit. */
@@ -81,7 +81,7 @@ export function queueLimitReached(
   if (limits === undefined) return undefined
   const max = limitIn(limits.value, 'max-queues')
   const { queues, clientQueueCount } = topology
-  const isExact = hasCapability(state.featureFlags, 'limitsExactly')
+  const isExact = !followsOldRule(state.featureFlags, 'limitsAreInexact')
   const isExempt = isExact ? roleOf(name).isInternal : name === COMMIT_QUEUE || retainedFrom(name) !== undefined
   const count = isExact ? clientQueueCount : queues.size - Number(queues.has(COMMIT_QUEUE))
   return max === undefined || isExempt || count < max
@@ -91,16 +91,15 @@ export function queueLimitReached(
 
 function addBrokerExchange(target: Change, component: string, vhost: VhostName): void {
   const { featureFlags, vhosts } = target.state
-  const exchange = BROKER_EXCHANGES.get(component)
-  // Without the flag an older member may be applying this command, and would only store the parameter.
-  if (exchange === undefined || !featureFlags.has(exchange.flag.name)) return
-  if (vhosts.get(vhost)?.exchanges.has(exchange.name) !== false) return
+  const name = BROKER_EXCHANGES.get(component)
+  if (name === undefined || wasExchangeNotCreated(featureFlags, name)) return
+  if (vhosts.get(vhost)?.exchanges.has(name) !== false) return
   const properties = { durable: true, autoDelete: false, internal: true, arguments: [] }
-  target.addExchange({ vhost, name: exchange.name, type: 'topic', ...properties })
+  target.addExchange({ vhost, name, type: 'topic', ...properties })
 }
 
 function removeBrokerExchange(target: Change, component: string, vhost: VhostName): void {
-  const name = BROKER_EXCHANGES.get(component)?.name
+  const name = BROKER_EXCHANGES.get(component)
   const exchange = name === undefined ? undefined : target.state.vhosts.get(vhost)?.exchanges.get(name)
   if (exchange !== undefined) removeExchange(target, exchange)
 }

@@ -7,9 +7,9 @@ import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import { exchangeRecord } from '../arguments/exchange-arguments.ts'
 import { areOrderedAlike, formerOf } from '../arguments/former-queue.ts'
 import { queueSettings } from '../arguments/queue-settings.ts'
-import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
+import { oldPolicyRefusal } from '../formats/old-refusals.ts'
 import {
-  flagsNeededBy,
+  disabledFlagOfPolicy,
   parseOperatorPolicyDefinition,
   parsePolicyDefinition,
   policyDefinitionText,
@@ -19,28 +19,26 @@ import { compilePolicyPattern, type Policy, type PolicySubject, type PolicyTable
 import type { ExchangeNode } from '../routing/graph/node.ts'
 import type { ClearOperatorPolicy, ClearPolicy, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
 import type { DomainError, PolicyProblem } from '../schema/domain-error.ts'
-import { FEATURE_FLAGS, LOOK_AROUND, NEWER_POLICIES } from '../schema/feature-flags.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, PolicyTarget, QueueRecord } from '../schema/record.ts'
 import type { Change } from '../state/change.ts'
 import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state/decision.ts'
 import { place, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { flagFor, hasCapability } from '../upgrades/capabilities.ts'
 
-const NEWER_TARGETS: readonly PolicyTarget[] = ['classic_queues', 'quorum_queues', 'streams']
 const RATE_KEYS = ['max-delivery-rate', 'max-delivery-burst']
-const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>(['queues', 'exchanges', 'all', ...NEWER_TARGETS])
+const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>([
+  'queues',
+  'exchanges',
+  'all',
+  'classic_queues',
+  'quorum_queues',
+  'streams',
+])
 
 export function decideSetPolicy(state: MetadataState, command: SetPolicy, isMerged = false): Decision {
   const checked = checkedPolicy(state, command, parsePolicyDefinition(command.definition), isMerged)
   if (!checked.ok) return refuse(checked.error)
   const policy = checked.value
-  if (policy.definition['ha-mode'] !== undefined && !hasCapability(state.featureFlags, 'mirrorsQueues')) {
-    return refuse({ kind: 'featureFlagDisabled', flag: flagFor('mirrorsQueues') })
-  }
-  const hasUpstreams = Object.keys(policy.definition).some((key) => key.startsWith('federation-upstream'))
-  if (hasUpstreams && !hasCapability(state.featureFlags, 'runsFederation'))
-    return refuse({ kind: 'featureFlagDisabled', flag: flagFor('runsFederation') })
   if (isAlreadySet(state.policies, policy)) return keep()
   return changeInSteps((target) => applyPolicyChange(target, target.putPolicy(policy)))
 }
@@ -72,13 +70,13 @@ export function checkedPolicy(
   const compiled = compilePolicyPattern(pattern)
   if (!compiled.ok) problems.push({ kind: 'invalidPattern', reason: compiled.error.reason })
   if (!definition.ok || !isTarget(applyTo) || problems.length > 0) return fail({ kind: 'invalidPolicy', problems })
-  const needed = [
-    ...(compiled.ok && compiled.value.isBeyondRe2 ? [LOOK_AROUND] : []),
-    ...flagsNeededBy(definition.value, command.kind === 'setOperatorPolicy'),
-    ...(NEWER_TARGETS.includes(applyTo) ? [NEWER_POLICIES] : []),
-  ]
-  const flag = FEATURE_FLAGS.find((each) => needed.includes(each) && !state.featureFlags.has(each.name))
+  const isOperatorPolicy = command.kind === 'setOperatorPolicy'
+  const flag = disabledFlagOfPolicy(definition.value, isOperatorPolicy, state.featureFlags)
   if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag: flag.name })
+  const isBeyondRe2 = compiled.ok && compiled.value.isBeyondRe2
+  const facts = { definition: definition.value, applyTo, isOperatorPolicy, isBeyondRe2 }
+  const oldRefusal = oldPolicyRefusal(state.featureFlags, facts)
+  if (oldRefusal !== undefined) return fail(oldRefusal)
 
   const tables = command.kind === 'setPolicy' ? state.policies : state.operatorPolicies
   const known = isMerged ? undefined : tables.get(vhost)?.get(name)?.record
@@ -124,29 +122,6 @@ function* applyPolicyChange(target: Change, changed: Policy): Steps {
   }
 }
 
-/** Applies the policies that `rabbitmq_4_policy_matching` extends to more queues. No operator policy has their keys. */
-export function matchPoliciesAgain(target: Change): void {
-  for (const [vhost, table] of target.state.policies) {
-    for (const { record } of target.state.vhosts.get(vhost)?.queues.values() ?? []) {
-      const policy = table.match(record.settings.type, record.name)?.record.name
-      if (policy !== record.policy) updateQueue(target, { ...record, policy })
-    }
-  }
-}
-
-/** Gives quorum queues the `target-group-size` of their policies, which has no effect before `WARREN_0_6`. */
-export function applyTargetGroupSizes(target: Change): void {
-  const { state } = target
-  const hasSize = ({ definition }: PolicyRecord): boolean => definition[TARGET_GROUP_SIZE_KEY] !== undefined
-  for (const [vhost, topology] of state.vhosts) {
-    const tables = [state.policies.get(vhost), state.operatorPolicies.get(vhost)]
-    if (!tables.some((table) => table?.records().some(hasSize))) continue
-    for (const { record } of topology.queues.values()) {
-      if (state.definitionFor(record)?.[TARGET_GROUP_SIZE_KEY] !== undefined) updateQueue(target, record)
-    }
-  }
-}
-
 /** Like `applyPolicyChange`, for an operator policy. */
 function* applyOperatorPolicyChange(target: Change, changed: Policy): Steps {
   const { vhost } = changed.record
@@ -183,7 +158,7 @@ function updateExchange(target: Change, node: ExchangeNode, policy: Policy | und
 }
 
 /** `queue` names its new policies, but still has its old settings. */
-function updateQueue(target: Change, queue: QueueRecord): void {
+export function updateQueue(target: Change, queue: QueueRecord): void {
   const { index, state } = target
   const isExclusive = queue.exclusiveOwner !== undefined
   const definition = state.definitionFor(queue, queue.settings.type)

@@ -3,7 +3,6 @@ import type { Epoch, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import {
-  allFlagsExcept,
   bind,
   bootstrapped,
   clusterOf,
@@ -18,7 +17,6 @@ import {
   vhost,
   vole,
 } from '../metadata.arbitrary.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 
 const bool = (value: boolean) => ({ type: 'bool', value }) as const
 const byte = (value: number): FieldValue => ({ type: 'byte', value })
@@ -281,11 +279,6 @@ describe('closing a connection with much to delete', () => {
     expect(replica.metadata.queueCount).toBe(0)
   })
 
-  test('takes one command while older members may exist', () => {
-    const { metadata } = clusterAfter([...OWNED, ...BINDINGS], allFlagsExcept(WARREN_0_4))
-
-    expect(metadata.connectionClosedCommand(CLOSED.connection)).toEqual(CLOSED)
-  })
 
   test('deletes the listed queues in the order of their declaration', () => {
     const replica = clusterAfter(OWNED)

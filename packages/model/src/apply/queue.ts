@@ -8,6 +8,7 @@ import { differenceInPlace } from '../arguments/former-queue.ts'
 import { checkQueueArguments, queueTypeError } from '../arguments/queue-arguments.ts'
 import { queueSettings, queueTypeOf } from '../arguments/queue-settings.ts'
 import { quorumDefaultsOf } from '../arguments/quorum-defaults.ts'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { queueUid } from '../history/lineage.ts'
 import { isReplaceable } from '../history/node-life.ts'
 import type { ConnectionClosed, DeclareQueue, DeleteQueue, SetQueuePaused } from '../schema/command.ts'
@@ -30,7 +31,6 @@ import { spreadInGroup } from '../state/groups/node-groups.ts'
 import { isWanted, placeGroup, placeNew, placesOf } from '../state/placement.ts'
 import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange, removeInbound } from './binding.ts'
 import { withHealthyLeader } from './members/demotion.ts'
 import { queueLimitReached } from './parameter.ts'
@@ -138,10 +138,10 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
     return refuse({ kind: 'staleEpoch', queue: name, vhost, recorded: queue.epoch, received: epoch })
   }
   const { expiresMs = Number.POSITIVE_INFINITY } = queue.settings
-  // EXPIRY-4. Older nodes ignore the strategy, and all nodes must decide alike.
+  // EXPIRY-4. Only the leader knows whether the queue is empty.
   const mayDropMessages = command.unusedMs !== undefined && command.isEmpty !== true
   const isProtected =
-    mayDropMessages && isExpiryLossless(queue) && hasCapability(state.featureFlags, 'expiresLosslessly')
+    mayDropMessages && isExpiryLossless(queue) && !followsOldRule(state.featureFlags, 'expiryDiscardsMessages')
   if (unusedMs < expiresMs || isProtected) return keep({ kind: 'queueDeleted', changed: false, queue })
   if (isSparedBySwitchover(state, queue, command)) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
@@ -155,7 +155,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
 /** SITE-8. The queue's leader has found it unused, but only because the switchover has disconnected its consumers. */
 function isSparedBySwitchover(state: MetadataState, { durable }: QueueRecord, { epoch }: DeleteQueue): boolean {
   const isPaused = state.sites.switchover?.phase === 'paused'
-  return isPaused && durable && epoch !== undefined && hasCapability(state.featureFlags, 'keepsQueuesInSwitchover')
+  return isPaused && durable && epoch !== undefined && !followsOldRule(state.featureFlags, 'switchoverDeletesQueues')
 }
 
 /** A repeated pause keeps the time of the first. A queue that is down can be paused, and then returns paused. */
@@ -174,8 +174,6 @@ const DELETED_AT_ONCE_MAX = 256
 /** The next command that deletes exclusive queues of a closed connection. It lists them unless it is the last one. */
 export function connectionClosedCommand(state: MetadataState, connection: string): ConnectionClosed {
   const command = { kind: 'connectionClosed', connection } as const
-  if (!hasCapability(state.featureFlags, 'slicesExclusiveDeletions')) return command
-
   const queues: QueueUid[] = []
   let deletedCount = 0
   for (const uid of state.queuesByOwner.get(connection) ?? []) {

@@ -1,5 +1,6 @@
 import type { Lineage, NodeId, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addStandby, clusterAfter, deleteQueue, merged, nodeUnreachable, startLineage } from '../builders.arbitrary.ts'
 import { domainErrorText } from '../domain-error-text.ts'
 import { readSites, writeSites } from '../encoding/site-encoding.ts'
@@ -20,7 +21,7 @@ import {
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, WARREN_0_4 } from '../schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const [wren, lark] = ['wren-id', 'lark-id'] as [NodeId, NodeId]
 const QUORUM = { arguments: table({ 'x-queue-type': { type: 'longstr', value: 'quorum' } }) }
@@ -74,7 +75,7 @@ test('a standby member announces its incarnations, but never runs (SITE-1)', () 
 
 test('a third site, and a standby site without the feature flag, are refused', () => {
   expect(withStandby().metadata.evaluate(joins(lark, 'north'))).toMatchObject({ error: { kind: 'unknownSite' } })
-  const older = currentCluster([hare], allFlagsExcept(WARREN_0_4))
+  const older = currentCluster([hare], allFlagsExcept(oldFlag('warren_0.4.0')))
   expect(older.metadata.evaluate(joins(wren))).toMatchObject({ error: { kind: 'featureFlagDisabled' } })
 })
 

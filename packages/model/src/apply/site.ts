@@ -11,9 +11,9 @@
  * have a durable internal queue. An auto-delete queue stays when a switchover disconnects its consumers.
  */
 import { type NodeId, present } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { begunAt } from '../history/lineage.ts'
 import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
-import { missingFeatureFlags } from '../schema/feature-flags.ts'
 import { nodeGroupCount } from '../schema/groups/node-group.ts'
 import { isStream, needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
@@ -45,7 +45,7 @@ import {
 } from '../state/sites/standby-placement.ts'
 import { afterLogLoss, afterPromotion, rankLast, restoringInPlace } from '../state/sites/standby-restore.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
+import { missingFeatureFlags } from '../upgrades/flag-table.ts'
 import { resume, takeAllDown, takeDown } from './node.ts'
 
 /** No exchange was declared before this Raft index. */
@@ -72,7 +72,9 @@ export function decideSetStandbyVhosts(state: MetadataState, command: SetStandby
   if (JSON.stringify(vhosts) === JSON.stringify(state.sites.vhosts)) return keep()
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
 
-  const exposed = hasCapability(state.featureFlags, 'restoresFromStandby') ? downQueueOutside(state, vhosts) : undefined
+  const exposed = !followsOldRule(state.featureFlags, 'standbyCopiesAreDiscarded')
+    ? downQueueOutside(state, vhosts)
+    : undefined
   if (exposed !== undefined) return refuse({ kind: 'lastCopy', queue: exposed.name, vhost: exposed.vhost })
 
   return change((target) => {
@@ -93,7 +95,7 @@ function downQueueOutside(state: MetadataState, vhosts: SetStandbyVhosts['vhosts
 export function decideRebalanceStandby(state: MetadataState): Decision {
   if (state.memberIds('standby').length === 0) return refuse({ kind: 'siteConflict', reason: 'noStandby' })
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
-  if (hasCapability(state.featureFlags, 'movesStandbysSafely')) return change(beginStandbyMoves)
+  if (!followsOldRule(state.featureFlags, 'standbysMoveAtOnce')) return change(beginStandbyMoves)
   return change((target) => reassignStandbys(target, 'rebalance'))
 }
 
@@ -204,7 +206,7 @@ export function changePrimarySite(
   unreachable: readonly NodeId[] = [],
 ): void {
   const { state, index } = target
-  const keepsCopies = hasCapability(state.featureFlags, 'keepsQueuesInSwitchover')
+  const keepsCopies = !followsOldRule(state.featureFlags, 'switchoverDeletesQueues')
   for (const member of keepsCopies ? [...state.members.values()] : []) {
     if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
   }

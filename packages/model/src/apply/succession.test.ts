@@ -5,8 +5,8 @@ import { addMember, hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica,
 import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const ALL = { 'ha-mode': 'all' }
 let replica: Replica
@@ -183,7 +183,7 @@ describe('a node that starts without the others', () => {
 
 describe('before all members know the rule', () => {
   beforeEach(() => {
-    const old = FEATURE_FLAG_NAMES.filter((name) => name !== REPLICA_SUCCESSION.name)
+    const old = FEATURE_FLAG_NAMES.filter((name) => name !== 'replica_succession')
     replica.metadata = new Metadata()
     replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'x', featureFlags: old })
     for (const id of [hare, mole, vole]) {
@@ -205,7 +205,7 @@ describe('before all members know the rule', () => {
   })
 
   test('and from then on a mirror that was down then may have been in sync', () => {
-    replica.do({ kind: 'enableFeatureFlag', name: REPLICA_SUCCESSION.name })
+    replica.do({ kind: 'enableFeatureFlag', name: 'replica_succession' })
     expect(queue().parted).toEqual([hare])
     replica.do(nodeDown(mole, 1))
     replica.do(forget(mole))

@@ -1,14 +1,9 @@
 import { longstr, plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, DELAYED, exchangeWith, queueWith, TRANSACTIONAL } from '../builders.arbitrary.ts'
 import { domainErrorText } from '../domain-error-text.ts'
 import { allFlagsExcept, bind, toExchange, toQueue } from '../metadata.arbitrary.ts'
-import {
-  DEDUPLICATION_EXCHANGE,
-  DELAYED_EXCHANGE,
-  QUORUM_QUEUES,
-  TRANSACTIONAL_EXCHANGE,
-} from '../schema/feature-flags.ts'
 import {
   readTransactionHeaders,
   TRANSACTION_ID,
@@ -45,10 +40,10 @@ test.each([
 })
 
 test.each([
-  ['x-delayed-message', DELAYED, DELAYED_EXCHANGE],
-  ['x-recent-history', {}, QUORUM_QUEUES],
-  ['x-message-deduplication', CACHE, DEDUPLICATION_EXCHANGE],
-  ['x-transactional', TRANSACTIONAL, TRANSACTIONAL_EXCHANGE],
+  ['x-delayed-message', DELAYED, oldFlag('delayed_exchange')],
+  ['x-recent-history', {}, oldFlag('quorum_queue')],
+  ['x-message-deduplication', CACHE, oldFlag('deduplication_exchange')],
+  ['x-transactional', TRANSACTIONAL, oldFlag('transactional_exchange')],
 ])('an exchange of type %s needs a feature flag', (type, fields, flag) => {
   const replica = clusterAfter([], allFlagsExcept(flag))
 

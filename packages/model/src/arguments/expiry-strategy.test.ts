@@ -1,15 +1,14 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, currentCluster, declareQueue, hare, vhost } from '../metadata.arbitrary.ts'
-import { WARREN_0_5 } from '../schema/feature-flags.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { expiryStrategyOf } from './expiry-strategy.ts'
 import { formerOf } from './former-queue.ts'
 import { queueSettings } from './queue-settings.ts'
 
 const WAITING = { 'x-expires': 5, 'x-expires-strategy': 'when-empty' }
 const declared = (table) => ({ arguments: plainToTable(table) })
-const olderCluster = () => currentCluster([hare], allFlagsExcept(WARREN_0_5))
+const olderCluster = () => currentCluster([hare], allFlagsExcept(oldFlag('warren_0.5.0')))
 
 test.each([
   ['q', { 'x-expires': 5 }, {}, 'drop'],
@@ -31,12 +30,11 @@ test.each([
   expect(expiryStrategyOf(olderCluster().declareQueue('q', declared(table)))).toBe('drop')
 })
 
-test('the argument and the key need the feature flag', () => {
+test('a replay refuses the key before its feature flag', () => {
   const replica = olderCluster()
   const policy = { kind: 'setPolicy', vhost, name: 'p', pattern: '', applyTo: 'queues', priority: 0 }
 
-  expect(disabledFlagOf(declareQueue('q', declared(WAITING)), replica.metadata.featureFlags)).toBe(WARREN_0_5.name)
-  expect(replica.refuse({ ...policy, definition: '{"expires-strategy":"drop"}' }).flag).toBe(WARREN_0_5.name)
+  expect(replica.refuse({ ...policy, definition: '{"expires-strategy":"drop"}' }).flag).toBe('warren_0.5.0')
 })
 
 test.each([

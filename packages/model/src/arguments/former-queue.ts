@@ -4,7 +4,7 @@
  */
 
 import type { FieldTable } from '@warren/codec'
-import { MESSAGE_SELECTORS, WARREN_0_4 } from '../schema/feature-flags.ts'
+import { wasChangedUnrecorded } from '../formats/old-definitions.ts'
 import type { FormerQueue, QueueRecord, QueueSettings } from '../schema/record.ts'
 import { withoutQuorumPriorities } from './dropped-queue.ts'
 import type { Difference } from './field-equality.ts'
@@ -52,7 +52,7 @@ export function formerOf(
 ): FormerQueue {
   const { names = [], declarations = [], original = before.arguments, reorderedAt = 0 } = before.former ?? {}
   const isRenamed = before.name !== queue.name
-  // Without defaults, the cluster may have an older node, which does not compare `x-quorum-priorities`.
+  // `x-quorum-priorities` has no effect on a queue without defaults.
   const compared = ({ arguments: declared }: QueueRecord): FieldTable => {
     const known = declared.filter(({ name }) => isComparedByAllNodes(name, enabled))
     return queue.quorumDefaults === undefined ? withoutQuorumPriorities(known) : known
@@ -67,8 +67,7 @@ export function formerOf(
   }
 }
 
-/** An older node may have accepted an argument that it does not know. Up to 0.4.0, releases did not wait for the flag. */
+/** A node of the previous release may have accepted an argument that it does not know. */
 function isComparedByAllNodes(argument: string, enabled: ReadonlySet<string>): boolean {
-  const flag = disabledFlagOfArgument(argument, enabled)
-  return flag === undefined || flag === MESSAGE_SELECTORS || flag === WARREN_0_4
+  return disabledFlagOfArgument(argument, enabled) === undefined && !wasChangedUnrecorded(enabled, argument)
 }

@@ -1,12 +1,11 @@
 import { type PlainTable, plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { WARREN_0_6 } from '../schema/feature-flags.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { differentInitialOffset, initialOffsetOf } from './initial-offset.ts'
 import { checkQueueArguments } from './queue-arguments.ts'
 import { queueSettings } from './queue-settings.ts'
 
-const [BEFORE, AFTER] = [new Set<string>(), new Set([WARREN_0_6.name])]
+const [BEFORE, AFTER] = [new Set<string>(), new Set(['warren_0.6.0'])]
 
 function declared(offset?: PlainTable[string], type = 'stream') {
   return plainToTable({ 'x-queue-type': type, ...(offset !== undefined && { 'x-stream-initial-offset': offset }) })
@@ -17,10 +16,9 @@ function queueWith(offset?: PlainTable[string], type?: string): QueueRecord {
   return { arguments: table, settings: queueSettings(table, undefined, false) } as QueueRecord
 }
 
-test('the argument applies to streams once the flag is enabled', () => {
-  expect(initialOffsetOf(queueWith(1_000), BEFORE)).toBe(0)
-  expect(initialOffsetOf(queueWith(1_000), AFTER)).toBe(1_000)
-  expect(initialOffsetOf(queueWith(1_000, 'quorum'), AFTER)).toBe(0)
+test('the argument applies only to streams', () => {
+  expect(initialOffsetOf(queueWith(1_000))).toBe(1_000)
+  expect(initialOffsetOf(queueWith(1_000, 'quorum'))).toBe(0)
 })
 
 test.each([-1, 10 ** 15 + 1, 'first'])(
@@ -28,7 +26,7 @@ test.each([-1, 10 ** 15 + 1, 'first'])(
   (offset) => {
     expect(checkQueueArguments(declared(offset), BEFORE)).toBeUndefined()
     expect(checkQueueArguments(declared(offset), AFTER)).toMatchObject({ kind: 'invalidArgument' })
-    expect(initialOffsetOf(queueWith(offset), AFTER)).toBe(0)
+    expect(initialOffsetOf(queueWith(offset))).toBe(0)
     expect(differentInitialOffset(declared(offset), queueWith(offset), AFTER)).toBeUndefined()
   },
 )

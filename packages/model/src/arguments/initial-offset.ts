@@ -1,18 +1,18 @@
-/** `x-stream-initial-offset`. Older releases store and ignore the argument, so it waits for the feature flag. */
+/** The queue argument `x-stream-initial-offset`. */
 import { type FieldTable, tableLookup } from '@warren/codec'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { isStream } from '../schema/queue-types.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { type Difference, differentArgument } from './field-equality.ts'
 import { valuesOf } from './queue-settings.ts'
 import { SETTINGS } from './setting-table.ts'
 
 /** The offset of the first message, for a stream that has never had one. */
-export function initialOffsetOf({ settings }: QueueRecord, enabled: ReadonlySet<string>): number {
-  return hasCapability(enabled, 'appliesInitialOffsets') ? (valuesOf(settings).initialOffset ?? 0) : 0
+export function initialOffsetOf({ settings }: QueueRecord, _enabled?: ReadonlySet<string>): number {
+  return valuesOf(settings).initialOffset ?? 0
 }
 
-/** A redeclare may omit the argument, as it could in older releases, but must not give another offset. */
+/** A redeclare may omit the argument, but must not give another offset. */
 export function differentInitialOffset(
   received: FieldTable,
   queue: QueueRecord,
@@ -20,7 +20,7 @@ export function differentInitialOffset(
 ): Difference | undefined {
   const { argument, type } = SETTINGS.initialOffset
   const given = tableLookup(received, argument)
-  if (given === undefined || !isStream(queue) || !hasCapability(enabled, 'appliesInitialOffsets')) return undefined
-  const isSame = type.readArgument(given) === initialOffsetOf(queue, enabled)
+  if (given === undefined || !isStream(queue) || followsOldRule(enabled, 'initialOffsetsAreIgnored')) return undefined
+  const isSame = type.readArgument(given) === initialOffsetOf(queue)
   return isSame ? undefined : differentArgument(argument, received, queue.arguments)
 }

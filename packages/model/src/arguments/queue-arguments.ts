@@ -1,6 +1,9 @@
 /** The checks of `queue.declare`, with RabbitMQ 3.10's order and errors. The arguments are declared in setting-table.ts. */
 import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/codec'
 import type { QueueName, VhostName } from '@warren/kernel'
+import { wasComparedArgument, wasUnknownArgument, wasUnvalidatedArgument } from '../formats/old-definitions.ts'
+import { oldQueueTypeRefusal } from '../formats/old-refusals.ts'
+import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/argument-names.ts'
 import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'
@@ -31,17 +34,19 @@ export function checkQueueArguments(
     return { kind: 'invalidArgumentType', argument: DEAD_LETTER_EXCHANGE, type: exchange.type }
   }
   const queueType = queueTypeOf(declared)
+  // A node of the previous release accepts any later argument, and all nodes must decide alike.
+  const isKnown = (name: string): boolean =>
+    disabledFlagOfArgument(name, enabled) === undefined && !wasUnknownArgument(enabled, name)
   const given = declared.map(({ name }) => settingOf(name))
-  for (const { argument, type, flag, [queueType]: support } of ALL_SETTINGS.filter((row) => given.includes(row))) {
+  for (const { argument, type, [queueType]: support } of ALL_SETTINGS.filter((row) => given.includes(row))) {
     const isValidated = support === 'checked' || support === 'uncompared'
     const value = tableLookup(declared, argument)
     if (value === undefined || !isValidated) continue
-    const detail = flag === undefined || enabled.has(flag.name) ? type.checkArgument(value, declared) : undefined
+    if (!isKnown(argument) || wasUnvalidatedArgument(enabled, argument)) continue
+    const detail = type.checkArgument(value, declared)
     if (detail !== undefined) return { kind: 'invalidArgument', argument, detail }
   }
 
-  // An older node accepts the arguments of later releases for every type, and all nodes must decide alike.
-  const isKnown = (name: string): boolean => disabledFlagOfArgument(name, enabled) === undefined
   const foreign = declared.find(({ name }) => isRefused(settingOf(name)?.[queueType] ?? 'ignored') && isKnown(name))
   return foreign === undefined ? undefined : { kind: 'argumentOfOtherQueueType', argument: foreign.name, queueType }
 }
@@ -54,8 +59,8 @@ export function differentQueueArgument(
 ): Difference | undefined {
   if (received.length === 0 && current.length === 0) return undefined
   const queueType = queueTypeOf(current)
-  for (const { argument, isUncompared, comparedBefore, [queueType]: support } of ALL_SETTINGS) {
-    const mayDiffer = isUncompared && (comparedBefore === undefined || enabled.has(comparedBefore.name))
+  for (const { argument, isUncompared, [queueType]: support } of ALL_SETTINGS) {
+    const mayDiffer = isUncompared && !wasComparedArgument(enabled, argument)
     const isCompared = !mayDiffer && (support === 'checked' || support === 'unvalidated')
     if (!isCompared) continue
     const difference = differentArgument(argument, received, current)
@@ -88,8 +93,8 @@ export function queueTypeError(
   type: QueueType,
   queue: QueueProperties & { readonly vhost: VhostName; readonly name: QueueName },
 ): DomainError | undefined {
-  const flag = QUEUE_TYPES[type].featureFlags.find((name) => !enabled.has(name))
-  if (flag !== undefined) return { kind: 'featureFlagDisabled', flag }
+  const oldRefusal = oldQueueTypeRefusal(enabled, type)
+  if (oldRefusal !== undefined) return oldRefusal
   const property = refusedProperty(type, queue)
   const { name, vhost } = queue
   return property === undefined ? undefined : { kind: 'invalidQueueProperty', property, entity: 'queue', name, vhost }

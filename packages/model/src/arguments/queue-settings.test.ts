@@ -3,11 +3,10 @@ import { present } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { changeQueue, clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import { declareQueue } from '../metadata.arbitrary.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { areOrderedAlike } from './former-queue.ts'
 import { withDefaultType } from './queue-arguments.ts'
 import { queueSettings } from './queue-settings.ts'
-import { defaultPrioritiesOf, quorumPrioritiesOf, withCopiedPriorities } from './quorum-defaults.ts'
+import { defaultPrioritiesOf, quorumPrioritiesOf, } from './quorum-defaults.ts'
 
 const declared = (fields: PlainTable) => present(clusterAfter([queueWith('q', fields)]).queue('q'))
 
@@ -51,13 +50,6 @@ test('message groups replace the priorities of a quorum queue', () => {
   expect(grouped.settings.hasStrictPriorities).toBeUndefined()
 })
 
-test.each([
-  [2, [], undefined],
-  [32, [], 32],
-  [2, [WARREN_0_4.name], 2],
-])('the copy of a queue with %i priorities under the flags %j asks for %s', (priorities, flags, asked) => {
-  expect(withCopiedPriorities(priorities, new Set(flags)).quorumDefaults?.priorities).toBe(asked)
-})
 
 test('a vhost without a default queue type adds no argument', () => {
   expect(withDefaultType([], undefined, declareQueue('q'))).toEqual([])

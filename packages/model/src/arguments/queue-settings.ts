@@ -117,7 +117,7 @@ function mergedSettings(
         )
       : mirroringSettings(policy)
   const groupKey = get(SETTINGS.groupKey)
-  // Without `defaults`, the cluster may have an older node, which ignores the argument.
+  // A queue that was declared without `defaults` ignores the argument.
   const priorities = defaults && (get(SETTINGS.quorumPriorities) ?? defaults.priorities)
   const deliveryRate = deliveryRateSettings(declared, policy)
   return {

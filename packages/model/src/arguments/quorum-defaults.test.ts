@@ -1,9 +1,8 @@
 import { plainToTable, tableToPlain } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, currentCluster, declareQueue } from '../metadata.arbitrary.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { replicasWanted } from '../schema/replica-count.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { declareDroppedQueue } from './dropped-queue.ts'
 import { quorumPrioritiesOf } from './quorum-defaults.ts'
 
@@ -22,11 +21,11 @@ const change = ({ uid, name }, more = {}) => ({
 })
 
 test('a queue from before the flag keeps two priorities until an operator changes the argument', () => {
-  const cluster = currentCluster(NODES, allFlagsExcept(WARREN_0_4))
+  const cluster = currentCluster(NODES, allFlagsExcept(oldFlag('warren_0.4.0')))
   const old = cluster.declareQueue('old', quorum())
   expect(old.quorumDefaults, 'an older node has the same record').toBeUndefined()
 
-  cluster.do({ kind: 'enableFeatureFlag', name: WARREN_0_4.name })
+  cluster.do({ kind: 'enableFeatureFlag', name: 'warren_0.4.0' })
   cluster.declareQueue('old', quorum())
   cluster.do(change(old, { 'x-max-length': 5 }))
   expect(quorumPrioritiesOf(cluster.queue('old'))).toBe(2)
@@ -38,11 +37,9 @@ test('a queue from before the flag keeps two priorities until an operator change
   expect(cluster.queue('old').former.reorderedAt).toBe(cluster.index)
 })
 
-test('without the flag the argument is refused, and has no effect if an older node has proposed it', () => {
-  const cluster = currentCluster(NODES, allFlagsExcept(WARREN_0_4))
+test('in a replay, the argument has no effect before its flag', () => {
+  const cluster = currentCluster(NODES, allFlagsExcept(oldFlag('warren_0.4.0')))
   const declared = quorum({ 'x-quorum-priorities': 32 })
-  for (const facts of [declared, { ...quorum(), quorumDefaults: { groupSize: 5 } }])
-    expect(disabledFlagOf(declareQueue('q', facts), cluster.metadata.featureFlags)).toBe(WARREN_0_4.name)
   expect(quorumPrioritiesOf(cluster.declareQueue('q', declared))).toBe(2)
 })
 
@@ -84,7 +81,7 @@ test('a classic queue that becomes a quorum queue gets the defaults of a new one
 })
 
 test('without the flag, commands with the argument give the same records as on an older node', () => {
-  const cluster = currentCluster(NODES, allFlagsExcept(WARREN_0_4))
+  const cluster = currentCluster(NODES, allFlagsExcept(oldFlag('warren_0.4.0')))
   const retaining = { 'x-retain-dropped': 1000 }
   const queue = cluster.declareQueue('q', quorum(retaining))
   cluster.do(declareDroppedQueue(queue))

@@ -1,9 +1,9 @@
 /** Decides the `QuorumDefaults` of a queue (decision 0061). A queue never changes its order through an upgrade. */
 
+import { followsOldRule } from '../formats/old-rules.ts'
 import type { ChangeQueue, DeclareQueue } from '../schema/command.ts'
 import { roleOf } from '../schema/names.ts'
 import type { QueueRecord, QuorumDefaults, QuorumPriorities } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { ORIGINAL_DEFAULTS, queueTypeOf } from './queue-settings.ts'
 
 const CURRENT_DEFAULTS: QuorumDefaults = { ...ORIGINAL_DEFAULTS, priorities: 32 }
@@ -14,7 +14,8 @@ export function quorumDefaultsOf(
   enabled: ReadonlySet<string>,
   before?: QueueRecord,
 ): QuorumDefaults | undefined {
-  if (queueTypeOf(command.arguments) !== 'quorum' || !hasCapability(enabled, 'storesQuorumDefaults')) return undefined
+  if (queueTypeOf(command.arguments) !== 'quorum' || followsOldRule(enabled, 'quorumQueuesLackDefaults'))
+    return undefined
   if (before?.settings.type === 'quorum') return before.quorumDefaults ?? ORIGINAL_DEFAULTS
 
   // The broker's own queues ignore priorities.
@@ -38,10 +39,10 @@ export function hasPriorities(queue: QueueRecord): boolean {
   return queue.settings.priorityMax !== undefined || quorumPrioritiesOf(queue) !== undefined
 }
 
-/** The field of a command that copies a queue with these `priorities`. Without the flag, every queue gets two. */
+/** The field of a command that copies a queue with these `priorities`. */
 export function withCopiedPriorities(
   priorities: QuorumPriorities,
-  enabled: ReadonlySet<string>,
+  _enabled?: ReadonlySet<string>,
 ): Pick<DeclareQueue, 'quorumDefaults'> {
-  return priorities === 2 && !hasCapability(enabled, 'storesQuorumDefaults') ? {} : { quorumDefaults: { priorities } }
+  return { quorumDefaults: { priorities } }
 }

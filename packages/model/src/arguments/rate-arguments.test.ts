@@ -1,10 +1,9 @@
 import { plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, currentCluster, declareQueue, hare, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { policyProblemsText } from '../policies/policy-problem.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 
 const declared = (table) => ({ arguments: plainToTable(table) })
 const policy = (definition, facts = {}) => ({
@@ -64,18 +63,16 @@ test('a stream refuses the argument, and a policy for streams the key', () => {
   expect(replica.declareQueue('s', declared({ 'x-queue-type': 'stream' })).policy).toBeUndefined()
 })
 
-test('the argument and the key are refused while the cluster may have an older node', () => {
-  const replica = currentCluster([hare], allFlagsExcept(WARREN_0_4))
-  const command = declareQueue('q', declared({ 'x-max-delivery-rate': 1 }))
-  expect(disabledFlagOf(command, replica.metadata.featureFlags)).toBe(WARREN_0_4.name)
+test('a replay refuses the key before its feature flag', () => {
+  const replica = currentCluster([hare], allFlagsExcept(oldFlag('warren_0.4.0')))
   expect(replica.refuse(policy({ 'max-delivery-rate': 1 }))).toEqual({
     kind: 'featureFlagDisabled',
-    flag: WARREN_0_4.name,
+    flag: 'warren_0.4.0',
   })
 })
 
 test('a declaration that an older node has proposed has the same outcome as on that node', () => {
-  const replica = currentCluster([hare], allFlagsExcept(WARREN_0_4))
+  const replica = currentCluster([hare], allFlagsExcept(oldFlag('warren_0.4.0')))
   const stream = replica.declareQueue('s', declared({ 'x-queue-type': 'stream', 'x-max-delivery-rate': 1 }))
   expect(stream.settings.deliveryRate).toBeUndefined()
   expect(replica.declareQueue('q', declared({ 'x-max-delivery-rate': 'fast' })).settings.deliveryRate).toBeUndefined()

@@ -3,20 +3,8 @@
  * ctl's help and the migration all follow from these rows. `Setting` describes their fields.
  */
 
-import {
-  DELAYED_RETRY,
-  type FeatureFlag,
-  KEEP_DROPPED,
-  MESSAGE_GROUP_POLICY,
-  MESSAGE_GROUPS,
-  MESSAGE_SELECTORS,
-  MESSAGE_TRACES,
-  NO_LOCAL_ARGUMENT,
-  SELECTOR_ARGUMENT,
-  WARREN_0_4,
-  WARREN_0_5,
-  WARREN_0_7,
-} from '../schema/feature-flags.ts'
+import { NO_LOCAL_ARGUMENT, SELECTOR_ARGUMENT } from '../schema/argument-names.ts'
+import type { FeatureFlag } from '../schema/feature-flags.ts'
 import { BASIC_SETTINGS } from './settings/basic-settings.ts'
 import {
   ALL_TYPES,
@@ -72,7 +60,7 @@ export const SETTINGS = {
       invalid: mustBe(DELIVERY_RATE_FORMS),
       operator: { numberOf: perSecondOf },
     },
-    flag: WARREN_0_4,
+    flag: undefined,
     classic: 'checked',
     quorum: 'checked',
     stream: 'foreign',
@@ -91,7 +79,7 @@ export const SETTINGS = {
     argument: 'x-max-delivery-burst',
     type: CAPPED_POSITIVE,
     policy: { key: 'max-delivery-burst', invalid: mustBePositive, operator: {} },
-    flag: WARREN_0_4,
+    flag: undefined,
     classic: 'checked',
     quorum: 'checked',
     stream: 'foreign',
@@ -112,10 +100,8 @@ export const SETTINGS = {
     policy: {
       key: 'message-group-key',
       invalid: 'message group key. Must be the name of a header',
-      flag: MESSAGE_GROUP_POLICY,
     },
-    flag: MESSAGE_GROUPS,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -136,8 +122,7 @@ export const SETTINGS = {
       invalid: 'delayed retry type. Must be one of: all, failed, returned, disabled',
       operator: {},
     },
-    flag: DELAYED_RETRY,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -158,8 +143,7 @@ export const SETTINGS = {
       invalid: 'delayed retry minimum delay. Must be a positive integer',
       operator: { merge: Math.max },
     },
-    flag: DELAYED_RETRY,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -176,8 +160,7 @@ export const SETTINGS = {
       invalid: 'delayed retry maximum delay. Must be a positive integer',
       operator: {},
     },
-    flag: DELAYED_RETRY,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -194,8 +177,7 @@ export const SETTINGS = {
       invalid: 'delayed retry multiplier. Must be a positive integer',
       operator: {},
     },
-    flag: DELAYED_RETRY,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -216,8 +198,7 @@ export const SETTINGS = {
       invalid: 'time to keep dropped messages for. Must be a positive integer',
       operator: {},
     },
-    flag: KEEP_DROPPED,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -238,8 +219,7 @@ export const SETTINGS = {
       invalid: 'size of dropped messages to keep. Must be a positive integer',
       operator: {},
     },
-    flag: KEEP_DROPPED,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: false,
@@ -310,8 +290,7 @@ export const SETTINGS = {
       key: 'trace-sampling-rate',
       invalid: 'trace sampling rate. Must be a number from 0 to 1',
     },
-    flag: MESSAGE_TRACES,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     ...ALL_TYPES,
     admission: 'none',
     removesMessages: false,
@@ -328,7 +307,7 @@ export const SETTINGS = {
     argument: SELECTOR_ARGUMENT,
     type: SELECTOR,
     policy: undefined,
-    flag: MESSAGE_SELECTORS,
+    flag: undefined,
     ...ALL_TYPES,
     admission: 'discards',
     removesMessages: false,
@@ -341,7 +320,7 @@ export const SETTINGS = {
     argument: NO_LOCAL_ARGUMENT,
     type: QUEUE_TEXT,
     policy: undefined,
-    flag: MESSAGE_SELECTORS,
+    flag: undefined,
     ...ALL_TYPES,
     admission: 'discards',
     removesMessages: false,
@@ -355,7 +334,7 @@ export const SETTINGS = {
     // The policy wins, so that an operator can enforce `expires` with the strategy `drop`.
     type: policyFirst(oneOf(['drop', 'dead-letter', 'when-empty'])),
     policy: { key: 'expires-strategy', invalid: mustBe('"drop", "dead-letter" or "when-empty"'), operator: {} },
-    flag: WARREN_0_5,
+    flag: undefined,
     ...QUEUES_ONLY,
     admission: 'none',
     removesMessages: true,
@@ -376,8 +355,7 @@ export const SETTINGS = {
     argument: 'x-member-placement-tag',
     type: policyFirst(TEXT),
     policy: { key: 'member-placement-tag', invalid: mustBe('the name of a node tag'), operator: {} },
-    flag: WARREN_0_7,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     classic: 'ignored',
     quorum: 'uncompared',
     stream: 'ignored',
@@ -421,8 +399,8 @@ export function settingOf(argument: string): Setting<unknown> | undefined {
 
 /** The flag without which the argument cannot be declared, unless that flag is `enabled`. */
 export function disabledFlagOfArgument(argument: string, enabled: ReadonlySet<string>): FeatureFlag | undefined {
-  const { flag, isAcceptedBeforeFlag } = settingOf(argument) ?? {}
-  return flag === undefined || isAcceptedBeforeFlag || enabled.has(flag.name) ? undefined : flag
+  const flag = settingOf(argument)?.flag
+  return flag === undefined || enabled.has(flag.name) ? undefined : flag
 }
 
 /** A consumer can have this argument too, with the same values. */

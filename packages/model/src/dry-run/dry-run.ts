@@ -128,7 +128,7 @@ export function copyOfMembers(state: MetadataState): MetadataState {
 
 function copyWithQueues(state: MetadataState, { record }: VhostTopology, queues: readonly QueueNode[]): MetadataState {
   const copy = copyOfMembers(state)
-  copy.vhosts.set(record.name, new VhostTopology(record, copy.routingCounter, copy.featureFlags))
+  copy.vhosts.set(record.name, new VhostTopology(record, copy.routingCounter))
   const filling = new Change(copy, copy.appliedIndex)
   for (const queue of queues) if (state.queuesByUid.has(queue.known.uid)) filling.addQueue(queue.record)
   return copy

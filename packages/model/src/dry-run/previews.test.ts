@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addStandby,
   clusterAfter,
@@ -13,7 +14,7 @@ import {
 } from '../builders.arbitrary.ts'
 import { allFlagsExcept, bind, declareQueue, hare, mole, toExchange, toQueue } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES, WARREN_0_5 } from '../schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 import { preview, previewPromotion, previewSwitchover } from './previews.ts'
 
 const atOnce = async () => {}
@@ -39,7 +40,7 @@ const topology = fc.tuple(
 
 test('a dry run changes nothing, and names exactly the objects that the command deletes (DRYRUN-1)', async () => {
   const commands = fc.constantFrom({ kind: 'removeMember', id: hare }, startLineage(wren, { promotesSite: true }))
-  const featureFlags = fc.constantFrom(FEATURE_FLAG_NAMES, allFlagsExcept(WARREN_0_5))
+  const featureFlags = fc.constantFrom(FEATURE_FLAG_NAMES, allFlagsExcept(oldFlag('warren_0.5.0')))
   const property = fc.asyncProperty(topology, commands, featureFlags, async (definitions, command, enabled) => {
     const replica = clusterAfter([addStandby(wren)], enabled)
     for (const definition of definitions.flat()) replica.apply(definition)
@@ -89,7 +90,7 @@ test.each([
 })
 
 test('without the feature flag, a switchover names the durable queues that older nodes delete', async () => {
-  const { value } = await previewSwitchover(clusterAfter(SITES, allFlagsExcept(WARREN_0_5)).metadata, atOnce)
+  const { value } = await previewSwitchover(clusterAfter(SITES, allFlagsExcept(oldFlag('warren_0.5.0'))).metadata, atOnce)
 
   expect(namesOf(value.deleted)).toEqual(['amq.delayed.later', 'work'])
   expect(namesOf(value.deletedExchanges)).toEqual(['later'])

@@ -418,7 +418,7 @@ function exchangeNames(message: { vhost: string; name: string }): { vhost: Vhost
   return { vhost: message.vhost as VhostName, name: message.name as ExchangeName }
 }
 
-/** Older versions sent no feature flags. */
+/** The commands from before the first feature flag have no list. */
 function optionalFlags(featureFlags: readonly string[]): { featureFlags?: readonly string[] } {
   return featureFlags.length === 0 ? {} : { featureFlags }
 }

@@ -2,7 +2,7 @@
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { Proposal, TermStart } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, isReadableWith } from '../schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES, isReadableWith } from '../upgrades/flag-table.ts'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
 import { embedded, type Read, UnknownCommandError, type Written, wireInteger, wireReader } from './wire.ts'
@@ -30,8 +30,8 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
 }
 
 /**
- * Fails for malformed bytes and unknown commands. Tests and the simulator pass `supported` to imitate an older version,
- * which does not know the commands of other feature flags.
+ * Fails for malformed bytes and unknown commands. Tests and the simulator pass `supported` to imitate the previous release,
+ * which does not know the commands of this one's feature flag.
  */
 export function decodeProposal(
   bytes: Uint8Array,

@@ -134,7 +134,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   }
   for (const item of snapshot.vhosts) {
     const vhost = records.readVhost(embedded<'AddVhost'>(item))
-    state.vhosts.set(vhost.name, new VhostTopology(vhost, state.routingCounter, state.featureFlags))
+    state.vhosts.set(vhost.name, new VhostTopology(vhost, state.routingCounter))
     state.totals.add(CLUSTER_WIDE, vhostBytes(vhost))
   }
   for (const item of snapshot.parameters) {

@@ -127,7 +127,7 @@ export function writeRecent({
   return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isRecreated }
 }
 
-/** The state hash omits the deletion and the former passwords, because older nodes do not record them. */
+/** The state hash omits the deletion and the former passwords, because a snapshot of an earlier release lacks them. */
 function writeRecentWithDeletion(definition: RecentDefinition): Written<'RecentDefinition'> {
   const { deletion, formerPasswords = [] } = definition
   const written = { ...writeRecent(definition), formerPasswords: [...formerPasswords] }

@@ -1,5 +1,6 @@
 import { present } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addUser,
   addVhost,
@@ -24,7 +25,6 @@ import {
 } from '../metadata.arbitrary.ts'
 import { ofOperator, setPolicy } from '../policies/policy.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
-import { FEDERATION, SHOVELS } from '../schema/feature-flags.ts'
 import { writeMember } from './record-encoding.ts'
 
 const POLICY = setPolicy('p', '^none', { 'max-length': 1 })
@@ -33,7 +33,7 @@ const POLICY = setPolicy('p', '^none', { 'max-length': 1 })
 function hashAfter(command: Command): string {
   const replica = currentCluster(
     [hare],
-    allFlagsExcept(FEDERATION).filter((flag) => flag !== SHOVELS.name),
+    allFlagsExcept(oldFlag('federation')).filter((flag) => flag !== 'shovels'),
   )
   replica.do(command)
   return replica.metadata.hash()

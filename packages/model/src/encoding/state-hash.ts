@@ -62,7 +62,7 @@ export class StateHash {
     for (const [proposer, session] of state.proposers.entries()) {
       this.#addText(`${proposer} ${session.floor} ${[...session.applied].join()}`)
     }
-    if (state.sites !== INITIAL_SITES) this.#add(state.sites, writeSites, Sites) // Older versions have no sites.
+    if (state.sites !== INITIAL_SITES) this.#add(state.sites, writeSites, Sites)
     for (const member of state.members.values()) this.#add(member, writeMember, Member)
     for (const topology of state.vhosts.values()) {
       this.#add(topology.record, writeVhost, AddVhost)
@@ -115,7 +115,7 @@ function hashBytes(bytes: Uint8Array): RecordHash {
   return { low, high }
 }
 
-/** Older nodes do not record `isForming`. */
+/** A snapshot of an earlier release lacks `isForming`. */
 function writeHashedQueue(queue: QueueRecord): ReturnType<typeof writeQueue> {
   return writeQueue(queue.isForming ? { ...queue, isForming: false } : queue)
 }

@@ -2,7 +2,7 @@ import { EPOCH_INDEXES as RANGE } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { currentCluster, currentNodeUp, declareQueue, hare, mole, nodeDown } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { disabledFlagOfFields } from '../schema/feature-flags.ts'
+import { disabledFlagOfFields } from '../upgrades/flag-table.ts'
 import { commonIndexEnd } from './common-epoch.ts'
 import { baseIndexOf, endOfEpoch, epochOfIndex, hasUsedAllRanges, lastRangeOf, RANGES_USABLE } from './index-ranges.ts'
 

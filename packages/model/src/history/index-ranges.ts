@@ -15,7 +15,7 @@ const RANGE_MAX = 2 ** 21 - 1
 /** The last 1,024 ranges are for the leaders that deliver the remaining messages, and finish the prepared commits. */
 export const RANGES_USABLE = RANGE_MAX + 1 - 1024
 
-/** Files and nodes of older versions omit `extraRanges`. */
+/** Files of earlier releases omit `extraRanges`. */
 export type EpochHistory = Pick<QueueRecord, 'epoch' | 'epochs'> & { readonly extraRanges?: number | undefined }
 
 export function rangeOf(index: number): number {

@@ -1,6 +1,6 @@
 /**
  * The latest Raft terms of a history, by which nodes compare their logs (decision 0077). The list has every identified
- * term after its first one. Older nodes do not record it, so it affects neither a command's outcome nor the state hash.
+ * term after its first one. A snapshot of an earlier release lacks it, so it affects neither a command's outcome nor the state hash.
  */
 import type { Proposal, TermStart } from '../schema/command.ts'
 

@@ -7,7 +7,7 @@ import { parseJmsSelector, selectorBytes } from '@warren/amqp10-codec'
 import { type FieldTable, type FieldValue, tableLookup } from '@warren/codec'
 import { compiledPatternBytes } from '../patterns/pattern.ts'
 import { MQTT_OPTIONS_ARGUMENT, MQTT_SESSION_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
-import { SELECTOR_ARGUMENT } from '../schema/feature-flags.ts'
+import { SELECTOR_ARGUMENT } from '../schema/argument-names.ts'
 import type {
   BindingRecord,
   ExchangeRecord,

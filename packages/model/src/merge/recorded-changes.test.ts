@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addMember,
   allFlagsExcept,
@@ -11,7 +12,6 @@ import {
   toQueue,
   vhost,
 } from '../metadata.arbitrary.ts'
-import { MERGED_DEFINITIONS, PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import { settle } from './partition.arbitrary.ts'
 
@@ -58,8 +58,8 @@ describe('a change is recorded for a merge', () => {
   })
 
   test.each([
-    [MERGED_DEFINITIONS, 0],
-    [PORTABLE_QUEUE_CHANGES, 1],
+    [oldFlag('merged_definitions'), 0],
+    [oldFlag('portable_queue_changes'), 1],
   ])('as older versions record it without the flag $name', (flag, count) => {
     const replica = clusterAfter(existing, allFlagsExcept(flag))
     replica.bind('x', toQueue('q'), 'new')

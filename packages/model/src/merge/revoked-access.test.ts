@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
 import { allFlagsExcept, currentCluster, declareExchange, hare, mole, vhost } from '../metadata.arbitrary.ts'
-import { LOOK_AROUND } from '../schema/feature-flags.ts'
 import { Partition, settle } from './partition.arbitrary.ts'
 import { grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 
@@ -65,7 +65,7 @@ describe('conflicting permissions (MERGE-2)', () => {
   })
 
   test('allow no name if the cluster cannot combine the patterns', () => {
-    const whole = currentCluster([hare, mole], allFlagsExcept(LOOK_AROUND))
+    const whole = currentCluster([hare, mole], allFlagsExcept(oldFlag('look_around')))
     for (const command of [addUser('one'), addShop]) whole.do(command)
     const partition = new Partition(whole)
     partition.won.do(own)

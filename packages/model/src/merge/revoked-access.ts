@@ -4,12 +4,13 @@
  *
  * The exceptions are made in what a node proposes, so replicas of all versions apply the same commands.
  */
+
+import { followsOldRule } from '../formats/old-rules.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { Command, MergeDefinition } from '../schema/command.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 /** What the losing side knows about a user beyond its last change. */
 export interface LostUser {
@@ -116,5 +117,5 @@ function intersection({ featureFlags }: MetadataState, own: string, lost: string
   const lookAhead = (pattern: string): string => `(?=[\\s\\S]*(?:${pattern}))`
   if (own.endsWith(lookAhead(lost)) && own.startsWith('^(?=[')) return own // Another node of that side has merged it.
   const both = `^${lookAhead(own)}${lookAhead(lost)}`
-  return hasCapability(featureFlags, 'matchesLookAround') && compilePattern(both).ok ? both : ''
+  return !followsOldRule(featureFlags, 'patternsLackLookAround') && compilePattern(both).ok ? both : ''
 }

@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest'
 import { clearParameter, clusterAfter, merged, setParameter } from '../builders.arbitrary.ts'
-import { allFlagsExcept } from '../metadata.arbitrary.ts'
-import { WARREN_0_4 } from '../schema/feature-flags.ts'
 import { SHOVEL, SHOVEL_PROGRESS } from '../schema/parameters.ts'
 import { Partition } from './partition.arbitrary.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
@@ -30,13 +28,10 @@ test.each([
   expect(partition.won.metadata.parameter(place(SHOVEL_PROGRESS))).toBeUndefined()
 })
 
-test.each([
-  ['this side has the shovel', [setParameter(SHOVEL, 's')], undefined],
-  ['older members may exist', [], allFlagsExcept(WARREN_0_4)],
-])('a position is merged on its own if %s', (_, commands, flags) => {
+test('a position is merged on its own if this side has the shovel', () => {
   const definitions = [merged(setParameter(SHOVEL_PROGRESS, 's'))]
 
-  expect(withPositionsFirst(clusterAfter(commands, flags).state, definitions)).toEqual(definitions)
+  expect(withPositionsFirst(clusterAfter([setParameter(SHOVEL, 's')]).state, definitions)).toEqual(definitions)
 })
 
 test('the removal of a position is merged without its shovel', () => {

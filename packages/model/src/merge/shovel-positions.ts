@@ -7,15 +7,12 @@ import type { MergeDefinition } from '../schema/command.ts'
 import { SHOVEL, SHOVEL_PROGRESS } from '../schema/parameters.ts'
 import { definitionKey } from '../state/partition-rules.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 /** Moves each position before its shovel, and omits it if this side will not have that shovel. */
 export function withPositionsFirst(
   state: MetadataState,
   definitions: readonly MergeDefinition[],
 ): readonly MergeDefinition[] {
-  if (!hasCapability(state.featureFlags, 'keepsShovelPositions')) return definitions
-
   // The positions whose shovels this side lacks, by the keys of those shovels.
   const positions = new Map<string | undefined, MergeDefinition>()
   const others: MergeDefinition[] = []

@@ -9,7 +9,7 @@ import { mustBe, mustBePositive, type PolicyKey, TARGET_GROUP_SIZE_KEY } from '.
 import { POSITIVE } from '../arguments/settings/value-types.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { PolicyProblem } from '../schema/domain-error.ts'
-import { type FeatureFlag, NEWER_POLICIES, RABBITMQ_4_DEFINITIONS } from '../schema/feature-flags.ts'
+import type { FeatureFlag } from '../schema/feature-flags.ts'
 import { isJsonList, type JsonValue, parseJson } from '../schema/json-value.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, QueueType } from '../schema/record.ts'
@@ -43,14 +43,12 @@ const PLAIN_KEYS: readonly KeyRule[] = [
     key: UPSTREAM_PATTERN,
     accepts: (value) => isText(value) && compilePattern(value).ok,
     invalid: 'federation upstream pattern name',
-    flag: NEWER_POLICIES,
   },
   { key: 'x-cache-persistence', accepts: isPersistence, invalid: mustBe('"disk" or "memory"') },
   {
     key: TARGET_GROUP_SIZE_KEY,
     accepts: isPositive,
     invalid: "size of a quorum queue's group",
-    flag: NEWER_POLICIES,
     operator: { merge: Math.max },
   },
 ]
@@ -85,12 +83,15 @@ export function invalidValueText(key: string, value: string): string {
   return typeof invalid === 'string' ? `${value} is not a valid ${invalid}` : invalid(value, key)
 }
 
-/** The feature flags that must be enabled before a policy can have this definition. */
-export function flagsNeededBy(definition: PolicyDefinition, isOperatorPolicy: boolean): readonly FeatureFlag[] {
+/** A feature flag that must still be enabled before a policy can have this definition. */
+export function disabledFlagOfPolicy(
+  definition: PolicyDefinition,
+  isOperatorPolicy: boolean,
+  enabled: ReadonlySet<string>,
+): FeatureFlag | undefined {
   const rules = Object.keys(definition).map((key) => RULES.get(key))
   const flags = rules.flatMap((rule) => [rule?.flag, isOperatorPolicy ? rule?.operator?.flag : undefined])
-  if ((definition['delivery-limit'] ?? 0) < 0) flags.push(RABBITMQ_4_DEFINITIONS)
-  return flags.filter((flag) => flag !== undefined)
+  return flags.find((flag) => flag !== undefined && !enabled.has(flag.name))
 }
 
 export function parseOperatorPolicyDefinition(text: string): Result<PolicyDefinition, PolicyProblem> {

@@ -1,10 +1,9 @@
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import { Partition } from '../merge/partition.arbitrary.ts'
 import { allFlagsExcept, currentCluster, hare, mole, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { WARREN_0_6, WARREN_0_7 } from '../schema/feature-flags.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { validateCommand } from '../validation/validate-command.ts'
 import { clearPolicy, setPolicy } from './policy.arbitrary.ts'
 
@@ -112,10 +111,10 @@ describe('a key that is added to an imported policy (ORIGIN-1)', () => {
 
   test('has the effect that it has on a node of 0.6 until the feature flag is enabled', () => {
     const history = [...QUEUES, written({ 'max-length': 7 }, from('4.2')), written(LIMITS)]
-    const replica = clusterAfter(history, allFlagsExcept(WARREN_0_7))
+    const replica = clusterAfter(history, allFlagsExcept(oldFlag('warren_0.7.0')))
     expect(originOf(replica)).toEqual({ rabbitmqVersion: '4.2' })
 
-    replica.do({ kind: 'enableFeatureFlag', name: WARREN_0_7.name })
+    replica.do({ kind: 'enableFeatureFlag', name: 'warren_0.7.0' })
     replica.do(written(LIMITS))
 
     expect(settingsOf(replica).messagesMax).toBeUndefined()
@@ -145,11 +144,10 @@ test('nodes stay foreign until a changed list names a member', () => {
   expect(originOf(replica)).toEqual({ rabbitmqVersion: '3.13' })
 })
 
-test('an origin is encoded without loss, and waits for the feature flag', () => {
+test('an origin is encoded without loss', () => {
   const command = written(OLD_NODES, { origin: { rabbitmqVersion: '3.13', hasForeignNodes: true } })
 
   expect(validateCommand(command)).toEqual({ ok: true, value: command })
-  expect(disabledFlagOf(command, new Set(allFlagsExcept(WARREN_0_6)))).toBe(WARREN_0_6.name)
 })
 
 describe('after a partition', () => {
@@ -179,11 +177,11 @@ describe('target-group-size', () => {
   const single = queueWith('quorum', { ...QUORUM_TYPE, 'x-quorum-initial-group-size': 1 })
 
   test('adds no replica until the feature flag is enabled', () => {
-    const replica = clusterAfter([single, written({ 'target-group-size': 3 })], allFlagsExcept(WARREN_0_6))
+    const replica = clusterAfter([single, written({ 'target-group-size': 3 })], allFlagsExcept(oldFlag('warren_0.6.0')))
     expect(settingsOf(replica, 'quorum').mirroring.target).toBe(0)
     expect(replica.queue('quorum').mirrors).toEqual([])
 
-    replica.do({ kind: 'enableFeatureFlag', name: WARREN_0_6.name })
+    replica.do({ kind: 'enableFeatureFlag', name: 'warren_0.6.0' })
 
     expect(replica.queue('quorum').mirrors).not.toEqual([])
     expect(Metadata.restore(replica.metadata.snapshot()).queue(vhost, 'quorum').settings.mirroring.target).toBe(3)
@@ -200,11 +198,11 @@ describe('target-group-size', () => {
 })
 
 test('a redeclaration may change x-consumer-timeout once the feature flag is enabled, and the queue keeps its own', () => {
-  const replica = clusterAfter([queueWith('classic', { 'x-consumer-timeout': 1 })], allFlagsExcept(WARREN_0_6))
+  const replica = clusterAfter([queueWith('classic', { 'x-consumer-timeout': 1 })], allFlagsExcept(oldFlag('warren_0.6.0')))
   const raised = queueWith('classic', { 'x-consumer-timeout': 2 })
   expect(replica.refuse(raised).kind).toBe('inequivalentArgument')
 
-  replica.do({ kind: 'enableFeatureFlag', name: WARREN_0_6.name })
+  replica.do({ kind: 'enableFeatureFlag', name: 'warren_0.6.0' })
   replica.do(raised)
 
   expect(settingsOf(replica).consumerTimeoutMs).toBe(1)

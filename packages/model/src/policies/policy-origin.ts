@@ -7,8 +7,8 @@
  */
 
 import { OVERRIDES_OVERFLOW } from '../arguments/settings/setting.ts'
+import { followsOldRule } from '../formats/old-rules.ts'
 import type { PolicyDefinition, PolicyOrigin, PolicyRecord, QueueType } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { isForQueueType } from './policy-definition.ts'
 
 const IN_MEMORY_KEYS = ['max-in-memory-length', 'max-in-memory-bytes']
@@ -83,7 +83,7 @@ export function listedNodes(definition: PolicyDefinition): readonly string[] | u
 
 /**
  * The origin of `known` after it has been replaced by `written`. `featureFlags` are those at the command's place in the
- * Raft log, so a replay and a node of an older version get the same result.
+ * Raft log, so a replay gets the same result.
  */
 export function originAfterRewrite(
   known: PolicyRecord | undefined,
@@ -100,7 +100,7 @@ export function originAfterRewrite(
   const staysForeign = hasForeignNodes && nodes !== undefined && (isUnchanged || !nodes.some(isMember))
 
   const keepsClassicQueues =
-    hasCapability(featureFlags, 'extendsImportedPolicies') &&
+    !followsOldRule(featureFlags, 'importedPoliciesAreFixed') &&
     losesClassicQueues(known, { ...written, origin: policyOrigin(rabbitmqVersion, false) }) // ORIGIN-1
   return policyOrigin(rabbitmqVersion, staysForeign, keepsClassicQueues)
 }

@@ -2,11 +2,12 @@
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
 import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
+import { wasExcludedByKey } from '../formats/old-definitions.ts'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
 import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, PolicyRecord, QueueType } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { appliedDefinition, isApplicableTo } from './policy-origin.ts'
 
 /**
@@ -91,7 +92,7 @@ export class Policy {
   isFor(subject: PolicySubject, name: string): boolean {
     if (!roleOf(name).hasPolicy) return false
     if (subject === 'exchange') return this.#subjects.has(subject) && this.#pattern.matches(name)
-    if (this.#needsFlagFor(subject) && !hasCapability(this.#featureFlags, 'matchesLikeRabbitmq4')) return false
+    if (wasExcludedByKey(this.#featureFlags, this.record, subject)) return false
     // A queue of dropped messages is matched by the name of its source queue.
     return this.#subjects.has(subject) && this.#pattern.matches(retainedFrom(name) ?? name)
   }
@@ -100,22 +101,12 @@ export class Policy {
   appliedTo(type: QueueType): PolicyDefinition {
     const applied = this.#applied[type] ?? appliedDefinition(type, this.record)
     this.#applied[type] = applied
-    if (applied[TARGET_GROUP_SIZE_KEY] === undefined || hasCapability(this.#featureFlags, 'appliesTargetGroupSize'))
+    if (applied[TARGET_GROUP_SIZE_KEY] === undefined || !followsOldRule(this.#featureFlags, 'targetGroupSizeIsIgnored'))
       return applied
 
-    // An older node ignores the key, and all nodes must place replicas alike.
     const { [TARGET_GROUP_SIZE_KEY]: _size, ...others } = applied
     this.#withoutGroupSize ??= others // Only quorum queues follow a policy with the key.
     return this.#withoutGroupSize
-  }
-
-  /** True if versions without `rabbitmq_4_policy_matching` do not apply this policy to such a queue. */
-  #needsFlagFor(subject: PolicySubject): boolean {
-    const { applyTo, definition, origin } = this.record
-    if (subject !== 'classic' && subject !== 'quorum') return false
-    if (origin?.rabbitmqVersion !== undefined) return false // Those versions cannot read an origin.
-    if (definition['stream-filter-size-bytes'] !== undefined) return true
-    return subject === 'classic' && applyTo !== 'classic_queues' && definition['queue-leader-locator'] !== undefined
   }
 
   /** The first name wins among equal priorities. In RabbitMQ the winner depends on hash table order. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addStandby } from '../builders.arbitrary.ts'
 import { previewRemoval } from '../dry-run/previews.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
-import { WARREN_0_5 } from '../schema/feature-flags.ts'
 import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'
 import { losesEveryCopy, removalLoss } from './removal-loss.ts'
 
@@ -37,7 +37,7 @@ const PLACEMENTS = [
   { ...ALL, mirrors: 'bc', syncSet: 'ab' },
   { ...QUORUM, mirrors: 'bc', quorum: 'ab', parted: 'cb' },
 ]
-const SITES = [{}, { hasStandby: true }, { hasStandby: true, featureFlags: allFlagsExcept(WARREN_0_5) }]
+const SITES = [{}, { hasStandby: true }, { hasStandby: true, featureFlags: allFlagsExcept(oldFlag('warren_0.5.0')) }]
 
 test.each(PLACEMENTS)('the loss agrees with the removal itself (REMOVAL-1): %j', async (placement) => {
   for (const { hasStandby, featureFlags } of SITES) {

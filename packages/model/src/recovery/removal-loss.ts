@@ -5,10 +5,10 @@
  * REMOVAL-1 The answer agrees with the command `removeMember`, whose dry run also finds the deleted exchanges.
  */
 import { assertNever, type NodeId } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { settledStandbysOf } from '../standby/standby-replicas.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { copyRole } from './copy-role.ts'
 
 export type RemovalLoss =
@@ -83,7 +83,7 @@ function fallbackOf({ mirrors, parted }: QueueRecord, stays: (node: NodeId) => b
 
 function standbyFate({ featureFlags }: Cluster, { standby }: QueueRecord): 'restored' | 'discarded' | 'none' {
   if (standby === undefined) return 'none'
-  return hasCapability(featureFlags, 'restoresFromStandby') ? 'restored' : 'discarded'
+  return !followsOldRule(featureFlags, 'standbyCopiesAreDiscarded') ? 'restored' : 'discarded'
 }
 
 /** True if no copy remains from which the queue could continue. */

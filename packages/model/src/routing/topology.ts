@@ -35,15 +35,12 @@ export class VhostTopology {
   /** The renamed queues, by their former names. */
   readonly #renamed = new Map<QueueName, QueueNode>()
   readonly #counter: RoutingCounter
-  readonly #featureFlags: ReadonlySet<string>
   #version: number
   #internalQueueCount = 0
 
-  /** `featureFlags` is the cluster's own set, so that routing changes with the command that enables a flag. */
-  constructor(record: VhostRecord, counter: RoutingCounter, featureFlags: ReadonlySet<string>) {
+  constructor(record: VhostRecord, counter: RoutingCounter) {
     this.record = record
     this.#counter = counter
-    this.#featureFlags = featureFlags
     this.#version = this.#nextNumber()
   }
 
@@ -155,7 +152,7 @@ export class VhostTopology {
     target.inbound.set(node)
     source.outbound.add(node)
     if (source.matcher instanceof SubscriptionMatcher && source.record.type === 'direct' && hasPartitionOrder(node))
-      source.matcher = new SuperStreamMatcher(false, source.matcher, this.#featureFlags)
+      source.matcher = new SuperStreamMatcher(false, source.matcher)
     source.matcher.add(node)
     if (target.kind === 'exchange') source.exchangeTargets += 1
     this.#version = this.#nextNumber()
@@ -224,7 +221,7 @@ export class VhostTopology {
     switch (type) {
       case 'direct': {
         const direct = new SubscriptionMatcher(new DirectMatcher(), this.subscriptions)
-        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, direct, this.#featureFlags) : direct
+        return hasSuperStreamArgument(record) ? new SuperStreamMatcher(true, direct) : direct
       }
       case 'fanout':
         return new SubscriptionMatcher(new ListMatcher(), this.subscriptions)

@@ -195,7 +195,7 @@ export interface SetPolicy {
   readonly definition: string
   /** An integer. */
   readonly priority: number
-  /** Needs `WARREN_0_6`. By default the policy keeps the origin that it has. */
+  /** By default the policy keeps the origin that it has. */
   readonly origin?: PolicyOrigin | undefined
 }
 
@@ -231,9 +231,9 @@ export interface AddMember {
   readonly clusterPort: number
   /** The flags that the node supports. */
   readonly featureFlags?: readonly string[]
-  /** Absent for `DEFAULT_SITE`. The first member's site is the primary one. Needs `WARREN_0_4`. */
+  /** Absent for `DEFAULT_SITE`. The first member's site is the primary one. */
   readonly site?: string
-  /** Set for an additional node of a node group. Needs `WARREN_0_5`. */
+  /** Set for an additional node of a node group. */
   readonly firstNode?: NodeName
 }
 
@@ -241,7 +241,7 @@ export interface AddMember {
 export interface RemoveMember {
   readonly kind: 'removeMember'
   readonly id: NodeId
-  /** A node of the same name takes the member's place: see apply/members/replaced-members.ts. Needs `WARREN_0_5`. */
+  /** A node of the same name takes the member's place: see apply/members/replaced-members.ts. */
   readonly isReplaced?: true
 }
 
@@ -298,9 +298,9 @@ export interface NodeDown {
   readonly incarnation: Incarnation
   /** True if the node was stopped. If absent, it is assumed to have failed. */
   readonly planned?: boolean
-  /** If set, the command is also ignored unless this is the member's count of returns. Needs `WARREN_0_4`. */
+  /** If set, the command is also ignored unless this is the member's count of returns. */
   readonly returns?: number
-  /** Other members that have restarted, with the incarnations that have ended (OUTAGE-1). Needs `WARREN_0_6`. */
+  /** Other members that have restarted, with the incarnations that have ended (OUTAGE-1). */
   readonly restarted?: readonly NodeIncarnation[]
 }
 
@@ -339,7 +339,7 @@ export interface SetFailureDomain {
   readonly node: NodeId
   readonly zone: string | undefined
   readonly machine: string | undefined
-  /** Absent if the node has no tags. Needs `WARREN_0_7`. */
+  /** Absent if the node has no tags. */
   readonly tags?: readonly NodeTag[]
 }
 
@@ -347,7 +347,7 @@ export interface SetFailureDomain {
 export interface ConnectionClosed {
   readonly kind: 'connectionClosed'
   readonly connection: string
-  /** If set, only these of its queues are deleted. Never empty. Needs `WARREN_0_4`. */
+  /** If set, only these of its queues are deleted. Never empty. */
   readonly queues?: readonly QueueUid[]
 }
 
@@ -363,7 +363,7 @@ export interface StartLineage {
   readonly forgotten: readonly NodeId[]
   /** Set by force_boot. The node then leads every down queue that it once had in sync. */
   readonly takesOver?: boolean
-  /** Set by a forced promotion. The node's site becomes the primary site. Needs `WARREN_0_4`. */
+  /** Set by a forced promotion. The node's site becomes the primary site. */
   readonly promotesSite?: true
   /** Only with `promotesSite`: the promotions that the node knows of, if they are more than its history has. */
   readonly knownPromotions?: number
@@ -475,7 +475,7 @@ export interface Proposal {
   readonly countMax?: number | undefined
   /** Set in the first entry of a Raft term. */
   readonly termStart?: TermStart | undefined
-  /** Set in a marker: the members that have stored the Raft index `floor` (MARKER-1). Needs `WARREN_0_6`. */
+  /** Set in a marker: the members that have stored the Raft index `floor` (MARKER-1). */
   readonly markedNodes?: readonly NodeId[] | undefined
 }
 

@@ -2,12 +2,9 @@
  * The queue types, and their differences apart from `SETTINGS`. Code asks this table for a property instead of comparing
  * the type's name, so that a new type is a new row. The values follow RabbitMQ 3.10.
  */
-import { MIRRORED_QUEUES, QUORUM_QUEUES, REPLICA_SUCCESSION, STREAMS } from './feature-flags.ts'
 import type { PolicyTarget, QueueRecord, QueueType } from './record.ts'
 
 interface QueueTypeRules {
-  /** The feature flags that must be enabled before such a queue can be declared. */
-  readonly featureFlags: readonly string[]
   /**
    * `policy`: the queue has the mirrors that its policy asks for, if any. `majority`: it has a fixed group of replicas,
    * and confirms only what a majority of them has stored.
@@ -38,7 +35,6 @@ interface QueueTypeRules {
 
 export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
   classic: {
-    featureFlags: [],
     replication: 'policy',
     isAlwaysDurable: false,
     countsDeliveries: false,
@@ -50,7 +46,6 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     allows: { serverNaming: true, exclusiveConsumers: true, globalPrefetch: true, conditionalDelete: true },
   },
   quorum: {
-    featureFlags: [QUORUM_QUEUES.name, MIRRORED_QUEUES.name, REPLICA_SUCCESSION.name],
     replication: 'majority',
     isAlwaysDurable: true,
     countsDeliveries: true,
@@ -62,7 +57,6 @@ export const QUEUE_TYPES: Readonly<Record<QueueType, QueueTypeRules>> = {
     allows: { serverNaming: false, exclusiveConsumers: false, globalPrefetch: false, conditionalDelete: false },
   },
   stream: {
-    featureFlags: [STREAMS.name, QUORUM_QUEUES.name, MIRRORED_QUEUES.name, REPLICA_SUCCESSION.name],
     replication: 'majority',
     isAlwaysDurable: true,
     countsDeliveries: false,

@@ -252,7 +252,7 @@ export interface QueueRecord {
   /** The size of the group before a replica's node was removed from the cluster, if any was. See `replicasWanted`. */
   readonly formerGroupSize: number | undefined
   /**
-   * See QUORUM-4 in schema/quorum.ts. Older nodes do not record it, so it only affects what a node does: never the
+   * See QUORUM-4 in schema/quorum.ts. An old snapshot lacks it, so it only affects what a node does: never the
    * outcome of a command, or the state hash.
    */
   readonly isForming: boolean
@@ -367,7 +367,7 @@ export interface PolicyOrigin {
   readonly rabbitmqVersion?: string
   /** `ha-params` lists nodes of another cluster, so only their number counts. */
   readonly hasForeignNodes?: true
-  /** The keys for which that release excludes classic queues were added after the import (ORIGIN-1). Needs `WARREN_0_7`. */
+  /** The keys for which that release excludes classic queues were added after the import (ORIGIN-1). */
   readonly keepsClassicQueues?: true
 }
 

@@ -1,8 +1,8 @@
 /** The standby replicas of a queue. Most queues have at most one, `QueueRecord.standby`. */
 import type { NodeId } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { isStream } from '../schema/queue-types.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 type Placement = Pick<QueueRecord, 'standby' | 'extraStandbys'>
 
@@ -28,7 +28,7 @@ export function standbySourcesOf(
   cluster: { readonly featureFlags: ReadonlySet<string>; member(id: NodeId): MemberRecord | undefined },
   queue: Placement,
 ): readonly NodeId[] {
-  if (queue.standby === undefined || !hasCapability(cluster.featureFlags, 'restoresFromStandby')) return []
+  if (queue.standby === undefined || followsOldRule(cluster.featureFlags, 'standbyCopiesAreDiscarded')) return []
   return standbysOf(queue).filter((node) => cluster.member(node)?.hasMissedPromotion !== true)
 }
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addVhost, clusterAfter, guest, setParameter, startLineage } from '../builders.arbitrary.ts'
 import { declareQueue, hare, setDraining, vhost, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { ofOperator, setPolicy } from '../policies/policy.arbitrary.ts'
-import { MIRRORED_QUEUES, RABBITMQ_4_POLICY_MATCHING, REPLICA_SUCCESSION } from '../schema/feature-flags.ts'
 
 const CAP = ofOperator(setPolicy('cap', '^none', { 'max-length': 1 }))
 
@@ -24,9 +24,9 @@ test.each([
 
 test.each([
   setDraining(vole, 1),
-  ...[REPLICA_SUCCESSION, RABBITMQ_4_POLICY_MATCHING].map(({ name }) => ({ kind: 'enableFeatureFlag', name })),
+  ...[oldFlag('replica_succession'), oldFlag('rabbitmq_4_policy_matching')].map(({ name }) => ({ kind: 'enableFeatureFlag', name })),
 ])('$kind reports no change for an unaffected queue (%#)', (command) => {
-  const replica = clusterAfter([setPolicy('p', '', { 'ha-mode': 'all' }), declareQueue('q')], [MIRRORED_QUEUES.name])
+  const replica = clusterAfter([setPolicy('p', '', { 'ha-mode': 'all' }), declareQueue('q')], ['mirrored_queues'])
 
   expect(replica.apply(command).events.map(({ kind }) => kind)).not.toContain('queueChanged')
 })

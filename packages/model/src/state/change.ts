@@ -80,7 +80,7 @@ export class Change {
   }
 
   addVhost(record: VhostRecord): void {
-    this.state.vhosts.set(record.name, new VhostTopology(record, this.state.routingCounter, this.state.featureFlags))
+    this.state.vhosts.set(record.name, new VhostTopology(record, this.state.routingCounter))
     this.state.totals.add(CLUSTER_WIDE, vhostBytes(record))
     this.state.permissionGeneration = this.index
     this.#routed({ kind: 'vhostAdded', vhost: record })

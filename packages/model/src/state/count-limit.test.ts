@@ -3,7 +3,6 @@ import { addVhost, clusterAfter, setParameter } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import { declareExchange, declareQueue, Replica, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { EXACT_LIMITS } from '../schema/feature-flags.ts'
 import { MQTT_RETAINED_QUEUE } from '../schema/names.ts'
 
 function replicaWith(featureFlags: readonly string[]): Replica {
@@ -21,7 +20,7 @@ function declare({ metadata }: Pick<Replica, 'metadata'>, name: string, countMax
 }
 
 test('the limit in a proposal refuses a new queue, but no redeclaration or internal queue, also after a snapshot', () => {
-  const replica = replicaWith([EXACT_LIMITS.name])
+  const replica = replicaWith(['exact_limits'])
   expect([declare(replica, 'q', 0), declare(replica, MQTT_RETAINED_QUEUE, 0)]).toEqual([false, true])
   const restored = { metadata: Metadata.restore(replica.metadata.snapshot()) }
   expect(['q', 'q', 'r'].map((name) => declare(restored, name, 1))).toEqual([true, true, false])

@@ -8,14 +8,9 @@ import { roleOf } from '../schema/names.ts'
 import { type MetadataState, parameterKey } from './state.ts'
 
 /** Implements `Metadata.countLimitRefusal`. O(vhosts or parameters). */
-export function countLimitRefusal(
-  state: MetadataState,
-  command: Command,
-  max: number,
-  pending = 0,
-): DomainError | undefined {
+export function countLimitRefusal(state: MetadataState, command: Command, max: number): DomainError | undefined {
   const creation = creationOf(state, command, max)
-  if (creation === undefined || creation.count + pending < max) return undefined
+  if (creation === undefined || creation.count < max) return undefined
   return { kind: 'refusedByConfiguration', text: creation.text }
 }
 

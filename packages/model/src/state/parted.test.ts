@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { livesAlone } from '../history/node-life.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
-import { SHOVELS, WARREN_0_7 } from '../schema/feature-flags.ts'
 import { withQuorum } from '../schema/quorum.ts'
-import { partedBefore, withParted } from './parted.ts'
+import { partedBefore } from '../apply/formats/flag-rewrites.ts'
+import { withParted } from './parted.ts'
 import { ALL, placedQueue, QUORUM } from './placement.arbitrary.ts'
 import { nextEpoch } from './placement.ts'
 
@@ -29,9 +30,9 @@ test('the replica that has left last is listed once, at the end', () => {
 })
 
 test('enabling another flag does not mark a mirror that is down as parted', () => {
-  const { replica } = placedQueue({ ...ALL, mirrors: 'b', down: 'b', featureFlags: allFlagsExcept(SHOVELS) })
+  const { replica } = placedQueue({ ...ALL, mirrors: 'b', down: 'b', featureFlags: allFlagsExcept(oldFlag('shovels')) })
 
-  replica.do({ kind: 'enableFeatureFlag', name: SHOVELS.name })
+  replica.do({ kind: 'enableFeatureFlag', name: 'shovels' })
 
   expect(replica.queue('q')?.parted).toEqual([])
 })
@@ -43,7 +44,7 @@ test('a queue with a parted replica does not live alone', () => {
 test.each([
   ['a parted replica', { parted: 'b' }, [2, 3]],
   ['no other copy', {}, [3]],
-  ['a parted replica, before the feature flag', { parted: 'b', featureFlags: allFlagsExcept(WARREN_0_7) }, [3]],
+  ['a parted replica, before the feature flag', { parted: 'b', featureFlags: allFlagsExcept(oldFlag('warren_0.7.0')) }, [3]],
 ])('the epochs that a queue without mirrors remembers with %s', (_, facts, remembered) => {
   const { replica, queue } = placedQueue(facts)
   const moved = { ...queue, epoch: 2, epochs: [{ epoch: 2, begunAt: 7, leader: 'a' }] }

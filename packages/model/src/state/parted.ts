@@ -8,8 +8,8 @@
  * (parted-replicas.ts in the broker).
  */
 import type { NodeId } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import type { MetadataState } from './state.ts'
 
 /**
@@ -18,20 +18,10 @@ import type { MetadataState } from './state.ts'
  */
 export function withParted(state: MetadataState, before: QueueRecord, queue: QueueRecord, gone?: NodeId): QueueRecord {
   if (before.syncSet === queue.syncSet && queue.parted.length === 0) return queue // The common case.
-  if (!queue.durable || !hasCapability(state.featureFlags, 'ordersSuccessors')) return queue
+  if (!queue.durable || followsOldRule(state.featureFlags, 'successorsAreUnordered')) return queue
   const left = before.syncSet.filter((node) => !queue.syncSet.includes(node))
   const known = queue.parted.filter((node) => !left.includes(node) && !queue.syncSet.includes(node))
   const parted = [...known, ...left].filter((node) => node !== gone)
   const isSame = parted.length === queue.parted.length && parted.every((node, i) => node === queue.parted[i])
   return isSame ? queue : { ...queue, parted }
-}
-
-/**
- * Initialises `parted` when the flag is enabled. The history is unknown, so any mirror that is down may have been in
- * sync.
- */
-export function partedBefore(state: MetadataState, queue: QueueRecord): QueueRecord {
-  const { mirrors, syncSet } = queue
-  const downMirrors = mirrors.filter((node) => !syncSet.includes(node) && !state.isRunning(node))
-  return !queue.durable || downMirrors.length === 0 ? queue : { ...queue, parted: downMirrors }
 }

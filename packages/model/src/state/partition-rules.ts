@@ -4,7 +4,6 @@ import type { NodeId, NodeName } from '@warren/kernel'
 import { bindingIdentity } from '../routing/graph/binding-identity.ts'
 import type { Command } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 type Rule<Kind extends Command['kind']> =
   /** The command is recorded under the key that the function returns, and proposed again on the winning side. */
@@ -99,19 +98,17 @@ export function definitionKey(command: Command): string | undefined {
 }
 
 interface PartitionView {
-  readonly featureFlags: ReadonlySet<string>
   apart(): readonly NodeId[]
   nodeName(id: NodeId): NodeName
 }
 
 /**
  * Checked before a command is proposed, and again when it is applied, because it may have been pending when the side began
- * to run alone. The second check needs `portable_queue_changes`, so that old logs replay unchanged.
+ * to run alone.
  */
 export function partitionRefusal(state: PartitionView, { kind }: Command): DomainError | undefined {
-  const isUnmerged = kind === 'changeQueue' && !hasCapability(state.featureFlags, 'mergesQueueChanges')
   const changesReplicas = kind === 'addReplica' || kind === 'removeReplica'
-  const apart = RULES[kind] === 'refused' || changesReplicas || isUnmerged ? state.apart() : []
+  const apart = RULES[kind] === 'refused' || changesReplicas ? state.apart() : []
   return apart.length === 0 ? undefined : { kind: 'partitioned', nodes: apart.map((id) => state.nodeName(id)) }
 }
 

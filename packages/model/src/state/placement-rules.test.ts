@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
-import { PORTABLE_QUEUE_CHANGES } from '../schema/feature-flags.ts'
 import { ALL, exactly, placedQueue, placementChanges, QUORUM } from './placement.arbitrary.ts'
 import { nextEpoch, place, placeGroup, placeNew, promote, respread } from './placement.ts'
 import { bestMove, gain, hasLabels, pickSpread } from './spread.ts'
@@ -118,7 +118,7 @@ describe('a queue that becomes a quorum queue (PLACE-8)', () => {
     ['prefers running members while it is down', down, { mirrors: 'cd' }],
     [
       'gets no group while it is down, if older versions may replay the log',
-      { ...down, featureFlags: allFlagsExcept(PORTABLE_QUEUE_CHANGES) },
+      { ...down, featureFlags: allFlagsExcept(oldFlag('portable_queue_changes')) },
       {},
     ],
   ])('%s', (_, given, expected) => {

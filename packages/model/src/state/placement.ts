@@ -30,13 +30,13 @@
  * replicas as it lists. The policy was written for the other site, and would otherwise leave the queue without mirrors.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { afterRangesOf } from '../history/index-ranges.ts'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { nodeGroupOf } from '../schema/groups/node-group.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { isReplacing } from '../schema/replica-count.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import {
   mirrorsOnePerGroup,
   onePerFreeGroup,
@@ -72,7 +72,7 @@ export function place(state: MetadataState, queue: QueueRecord, index: number): 
 export function placesOf(state: MetadataState, { settings: { mirroring } }: QueueRecord): MirrorPlaces | undefined {
   if (mirroring?.mode !== 'nodes' || state.sites.lastChange === undefined) return mirroring
   const isOfThisSite = state.memberIds('primary').some((node) => isListed(state, node, mirroring.nodes))
-  if (isOfThisSite || !hasCapability(state.featureFlags, 'mirrorsAfterSiteChange')) return mirroring
+  if (isOfThisSite || followsOldRule(state.featureFlags, 'otherSitesGetNoMirrors')) return mirroring
   return { mode: 'exactly', count: Math.max(1, mirroring.nodes.length) }
 }
 
@@ -191,7 +191,7 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   if (mirroring?.mode !== 'group') return queue
   // Only a merge after a partition makes a quorum queue of one that is down. Before this flag it got no group.
   const isDown = queue.state === 'down'
-  if (isDown && !hasCapability(state.featureFlags, 'mergesQueueChanges')) return queue
+  if (isDown && followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')) return queue
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // PLACE-1
   const settled = targetInGroup(state, queue) === undefined ? withoutMove(queue) : cancelMove(queue, index)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
@@ -240,7 +240,7 @@ export function nextEpoch(
   const epoch = (queue.epoch + 1) as Epoch
   const newest = { epoch, begunAt: begunAt(state, index), leader }
   // A parted replica may return from another history and lead, so it must find the epochs that it shares with this one.
-  const hasParted = queue.parted.length > 0 && hasCapability(state.featureFlags, 'keepsEpochsForParted')
+  const hasParted = queue.parted.length > 0 && !followsOldRule(state.featureFlags, 'partedEpochsAreDropped')
   const hasOneReplica = queue.mirrors.length === 0 && queue.standby === undefined && !hasParted
   const kept = hasOneReplica ? epochsUpToSiteChange(queue, state.sites.lastChange) : epochsToKeep(state, queue)
   const begun = afterRangesOf(queue, newest)

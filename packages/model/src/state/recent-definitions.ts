@@ -39,7 +39,7 @@ export const SEEN_MAX = 256
 export class RecentDefinitions {
   /**
    * Every member has the changes up to this Raft index. Members learn that before any of them discards the changes, so
-   * a merge is correct even if only one side has discarded them (decision 0018). Older nodes do not store the index, so
+   * a merge is correct even if only one side has discarded them (decision 0018). An old snapshot lacks the index, so
    * it only affects what a node proposes: never the outcome of a command, or the state hash.
    *
    * The index also covers the changes that a cluster with one disc node does not record. A history that has forked at or

@@ -1,6 +1,7 @@
 import { plainToTable } from '@warren/codec'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   allFlagsExcept,
   currentCluster,
@@ -11,8 +12,6 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { clearPolicy, setPolicy } from '../policies/policy.arbitrary.ts'
-import { WARREN_0_7 } from '../schema/feature-flags.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 
 const SIX = ['a1', 'a2', 'b1', 'b2', 'c1', 'c2']
 const quorum = (size = 3) => plainToTable({ 'x-queue-type': 'quorum', 'x-quorum-initial-group-size': size })
@@ -354,10 +353,9 @@ describe('member-placement-tag', () => {
     expect(replica.metadata.member('a1')).not.toHaveProperty('tags')
   })
 
-  test('before the feature flag, tags and the policy key are refused, and the argument is accepted', () => {
-    const replica = currentCluster(SIX, allFlagsExcept(WARREN_0_7))
-    expect(disabledFlagOf(inRack('a1', 'a'), replica.metadata.featureFlags)).toBe(WARREN_0_7.name)
-    expect(JSON.stringify(replica.metadata.evaluate(BY_RACK))).toContain(WARREN_0_7.name)
+  test('in a replay before the feature flag, the policy key is refused, and the argument is accepted', () => {
+    const replica = currentCluster(SIX, allFlagsExcept(oldFlag('warren_0.7.0')))
+    expect(JSON.stringify(replica.metadata.evaluate(BY_RACK))).toContain('warren_0.7.0')
     expect(placed(replica, tagged(7))).toEqual(['a1', 'a2', 'b1'])
   })
 })

@@ -6,8 +6,7 @@
  * names are local to their zone.
  *
  * A queue with `member-placement-tag` is spread over the values of that node tag before zones. As in RabbitMQ, the
- * nodes without the tag share one value, and a tag that no node has is ignored. No member has tags before `WARREN_0_7`,
- * so older nodes, which ignore the argument, compute the same placement.
+ * nodes without the tag share one value, and a tag that no node has is ignored.
  */
 import type { NodeId } from '@warren/kernel'
 import { valuesOf } from '../arguments/queue-settings.ts'

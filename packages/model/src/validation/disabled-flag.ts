@@ -1,6 +1,6 @@
 import { disabledFlagOfArgument } from '../arguments/setting-table.ts'
 import type { Command } from '../schema/command.ts'
-import { disabledFlagOfFields } from '../schema/feature-flags.ts'
+import { disabledFlagOfFields } from '../upgrades/flag-table.ts'
 
 /** Returns a flag that `command` needs and that is not enabled, if there is one. */
 export function disabledFlagOf(command: Command, enabled: ReadonlySet<string>): string | undefined {

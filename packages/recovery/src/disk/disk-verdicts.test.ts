@@ -42,18 +42,6 @@ describe('the metadata has incarnation 4', () => {
     expect(decide(1, 1, { members: [] }), 'a new member').toEqual({ kind: 'continue' })
   })
 
-  test.each([
-    ['leads a mirrored queue', 'refuse', SHARED],
-    ['leads a queue with a standby replica', 'refuse', { ...ALONE, standby: 'w' }],
-    ['is in sync with a queue that is down', 'refuse', { ...LED_BY_B, state: 'down' }],
-    ['is outdated for a queue that is down', 'restart', { ...LED_BY_B, state: 'down', syncSet: ['b'] }],
-    ['is a mirror of a running queue', 'restart', LED_BY_B],
-    ['leads a queue without other replicas', 'restart', ALONE],
-    ['leads a transient queue', 'restart', { ...SHARED, durable: false }],
-  ])('RESTORED-2: without the comparison of logs, an older node that %s must %s', (_title, kind, queue) => {
-    expect(decide(4, 4, { queues: [queue], featureFlags: [] }).kind).toBe(kind)
-    expect(decide(4, 4, { queues: [queue] }).kind, 'with the comparison').toBe('restart')
-  })
 })
 
 describe('RESORT-9', () => {
@@ -74,10 +62,9 @@ describe('RESORT-9', () => {
     expect(decideLogLoss(metadataOf(facts), 'a', loss)).toEqual(actions)
   })
 
-  test('a node looks for losses only if it has peers that understand its report', () => {
+  test('a node looks for losses only if it has peers', () => {
     expect(reportsLogLoss(metadataOf())).toBe(false)
     expect(reportsLogLoss(metadataOf({ standbys: [{}] }))).toBe(true)
-    expect(reportsLogLoss(metadataOf({ standbys: [{}], featureFlags: [] }))).toBe(false)
   })
 })
 
@@ -112,7 +99,6 @@ describe('markers', () => {
     ['lacks two of three disc nodes', false, { members: [RUNNING, DOWN, DOWN] }],
     ['lacks a ram node', false, { members: [RUNNING, RUNNING, RUNNING, { ...DOWN, role: 'ram' }] }],
     ['has two disc nodes', false, { members: [RUNNING, RUNNING], outOfSyncCount: 1 }],
-    ['does not compare logs', false, { members: [RUNNING, RUNNING, DOWN], featureFlags: [] }],
   ])('MAJORITY-4: a cluster that %s needs them: %s', (_title, expected, facts) => {
     expect(needsMarkers(metadataOf(facts))).toBe(expected)
   })

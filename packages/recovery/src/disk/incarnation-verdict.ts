@@ -4,10 +4,9 @@
  * RESTORED-1 Before a node announces a start, it records that in its data directory. So if the metadata has a later
  * incarnation, the directory is older than the node's last start. Interrupted and refused starts do not change that.
  * RESTORED-2 Such a node reports that its logs have lost data, so its queues wait for their other replicas (RESORT-9).
- * Until the cluster has `comparesLogs`, it does not start while it would lead a queue that has another replica.
  */
 import type { Incarnation, NodeId } from '@warren/kernel'
-import { completeReplicas, hasCapability, type Metadata, type QueueRecord } from '@warren/model'
+import type { Metadata } from '@warren/model'
 
 /** Peers ignore an incarnation below one that they have seen, and the metadata omits the starts that have failed. */
 const FAILED_STARTS_MAX = 1000
@@ -24,21 +23,10 @@ export type IncarnationVerdict =
   | { readonly kind: 'continue' }
   /** The node records that its disk is older, and starts again in an incarnation that it has never had. */
   | { readonly kind: 'restart'; readonly incarnation: Incarnation }
-  /** The node must not start, because it would replace the newer replicas of `count` queues. */
-  | { readonly kind: 'refuse'; readonly count: number; readonly example: QueueRecord }
 
 export function decideIncarnation({ metadata, self, firstUnannounced }: IncarnationEvidence): IncarnationVerdict {
   const recorded = metadata.member(self.id)?.incarnation ?? 0
   if (recorded < firstUnannounced) return { kind: 'continue' } // RESTORED-1
 
-  const isProtected = hasCapability(metadata.featureFlags, 'comparesLogs') // RESTORED-2
-  const endangered = isProtected ? [] : [...metadata.queues()].filter((queue) => wouldReplaceCopies(queue, self.id))
-  const [example] = endangered
-  if (example !== undefined) return { kind: 'refuse', count: endangered.length, example }
   return { kind: 'restart', incarnation: (Math.max(recorded, self.incarnation) + FAILED_STARTS_MAX) as Incarnation }
-}
-
-function wouldReplaceCopies(queue: QueueRecord, self: NodeId): boolean {
-  const wouldLead = queue.leader === self || (queue.state === 'down' && completeReplicas(queue).includes(self))
-  return queue.durable && wouldLead && (queue.mirrors.length > 0 || queue.standby !== undefined)
 }

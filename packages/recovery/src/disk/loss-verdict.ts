@@ -8,14 +8,7 @@
  * | end     | unchanged      | are lost    | a queue has another copy, or the node has a stream's log  |
  */
 import type { NodeId } from '@warren/kernel'
-import {
-  completeReplicas,
-  hasCapability,
-  hasOtherCopy,
-  type Metadata,
-  type QueueRecord,
-  wasInSync,
-} from '@warren/model'
+import { completeReplicas, hasOtherCopy, type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 
 /**
  * `files`: segments are missing or truncated. `entries`: damage hides entries. `end`: the disk is an older copy, as a peer's
@@ -55,7 +48,7 @@ export function decideLogLoss(metadata: Metadata, self: NodeId, loss: LogLoss): 
 
 /** False if the node has nobody to report a loss to, so that it need not look for one. */
 export function reportsLogLoss(metadata: Metadata): boolean {
-  return hasCapability(metadata.featureFlags, 'reportsLogLoss') && [...metadata.allMembers()].length > 1
+  return [...metadata.allMembers()].length > 1
 }
 
 /** True if an older disk would matter, so that the node must ask its peers how far its log once reached (PEERLOG-1). */

@@ -17,7 +17,7 @@
  * and records its complete stream logs as cut (STREAM-8).
  */
 import type { NodeId } from '@warren/kernel'
-import { hasCapability, isMemberAbsent, type Metadata } from '@warren/model'
+import { isMemberAbsent, type Metadata } from '@warren/model'
 import type { LossAction } from './loss-verdict.ts'
 
 /** The end of the Raft log before the start of an incarnation. */
@@ -67,5 +67,5 @@ export function needsMarkers(metadata: Metadata): boolean {
   const absent = discNodes.filter(isMemberAbsent).length
   const canAppend = discNodes.length > 2 && discNodes.length - absent > 1
   const isDegraded = absent > 0 || metadata.outOfSyncCount > 0
-  return canAppend && isDegraded && hasCapability(metadata.featureFlags, 'comparesLogs')
+  return canAppend && isDegraded
 }

@@ -3,7 +3,7 @@
  *
  * POSITION-6 A log normally has a note of its own holes. A start adds the note `partial` where that cannot be trusted:
  *
- * - An older version, which wrote no such notes, ran the node last. It may have stopped halfway through a synchronisation.
+ * - A release that wrote no such notes ran the node last. It may have stopped halfway through a synchronisation.
  * - The disk is an older copy, or has a lost history. For example, A led epoch 7 in a partition that it lost, and B led
  *   another epoch 7. The higher indexes in A's log must not make it ahead of B's.
  * - The log has an epoch that the metadata has not reached, which can only be from a lost history.
@@ -11,7 +11,8 @@
  * The note names the log's last epoch, and stays until a leader has passed the log's last entry (POSITION-7).
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
-import { hasOtherCopy, type Metadata, supportsCapability } from '@warren/model'
+import { hasOtherCopy, type Metadata } from '@warren/model'
+import { lacksNotesOfHoles } from '../formats/old-disks.ts'
 
 interface DiskEvidence {
   /** From before the announcement, so that the node's record describes its previous run. */
@@ -37,7 +38,6 @@ export function decideQueueLog(evidence: DiskEvidence, uid: QueueUid, lastEpoch:
 
   // A log without another copy is never compared.
   if (!hasOtherCopy(record)) return { kind: 'keep' }
-  const isOfOlderVersion = !supportsCapability(metadata.member(self), 'comparesLogs')
-  if (isOfOtherRun || isOfOlderVersion) return { kind: 'partial', lostEpoch: lastEpoch }
+  if (isOfOtherRun || lacksNotesOfHoles(metadata, self)) return { kind: 'partial', lostEpoch: lastEpoch }
   return hasHoles ? { kind: 'partial', lostEpoch: 0 } : { kind: 'keep' }
 }

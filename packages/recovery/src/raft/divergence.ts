@@ -19,8 +19,7 @@ export interface LogHistory {
   readonly isLeader: boolean
   /** Whether the log reaches the entry that started the node's lineage. */
   readonly isWhole: boolean
-  /** Older versions omit it. */
-  readonly lastIndex?: number
+  readonly lastIndex: number
 }
 
 /** False if the known terms do not prove a divergence. */

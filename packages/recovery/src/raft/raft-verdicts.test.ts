@@ -77,7 +77,7 @@ describe('MAJORITY-5: the sole voter z is absent', () => {
     ['an equal log has a lower id', 'wait', beside(peer('a', log(10)))],
     ['an equal log has a higher id', 'continueAlone', beside(peer('c', log(10)))],
     ['the other node leads', 'wait', beside(peer('a', log(9, { isLeader: true })))],
-    ['the other node has not sent the end of its log', 'wait', beside(peer('c', log(undefined, { starts: [] })))],
+    ['the other node has not sent the end of its log', 'wait', beside({ ...peer('c', log(9)), log: undefined })],
     ['the other node is absent too', 'wait', beside(absent('a', log(9)))],
     ['z is reachable again', 'wait', { peers: [peer('z', log(9)), peer('a', log(9))] }],
     ['two of three voters are present', 'wait', { voters: ['a', 'b', 'z'] }],

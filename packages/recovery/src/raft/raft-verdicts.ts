@@ -14,8 +14,9 @@
  * with fewer promotions stops no node.
  */
 import type { NodeId } from '@warren/kernel'
-import { hasCapability, type MemberRecord, type Metadata } from '@warren/model'
+import type { MemberRecord, Metadata } from '@warren/model'
 import type { Candidacy } from '@warren/raft'
+import { comparesRaftLogs } from '../formats/old-disks.ts'
 import { compareTerms, haveDiverged, type LogHistory } from './divergence.ts'
 
 /** With fewer disc nodes, one older disk can be half of them, so no majority could outvote it. */
@@ -44,7 +45,7 @@ export interface RaftEvidence {
 
 /** Returns the disc nodes whose logs decide. The list is empty where the rules of this file do not apply. */
 export function decidingDiscNodes(metadata: Metadata, isStandby: boolean): readonly MemberRecord[] {
-  if (isStandby || !hasCapability(metadata.featureFlags, 'comparesLogs')) return []
+  if (isStandby || !comparesRaftLogs(metadata)) return []
   const discNodes = [...metadata.members()].filter(({ role }) => role === 'disc')
   return discNodes.length < DISC_NODES_MIN ? [] : discNodes
 }
@@ -104,7 +105,7 @@ export function decideAbsentVoter(
 
 /** The order of logs is that of Raft §5.4.1. The lower id wins a tie, so that only one node continues. */
 function hasShorterLog({ id, log }: DiscPeer, { self, own }: RaftEvidence): boolean {
-  if (log?.lastIndex === undefined || log.isLeader) return false
+  if (log === undefined || log.isLeader) return false
   const lastTerm = log.starts.at(-1)?.term ?? 0
   if (lastTerm !== own.lastTerm) return lastTerm < own.lastTerm
   return log.lastIndex === own.lastIndex ? self < id : log.lastIndex < own.lastIndex

@@ -50,7 +50,6 @@ test.each([
   ['a transient queue', false, { durable: false }],
   ['a stream', false, { settings: { type: 'stream', stream: {} } }],
   ['a queue as a standby member', false, {}, { isStandby: true }],
-  ['a queue in a cluster that does not compare logs', false, {}, { featureFlags: [] }],
 ])('a node compares %s: %s', (_title, expected, record, view = {}) => {
   expect(comparedQueues(viewOf({ ...view, queues: [{ ...MIRRORED, ...record }] }))).toHaveLength(expected ? 1 : 0)
 })

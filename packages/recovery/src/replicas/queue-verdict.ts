@@ -15,7 +15,6 @@
 import type { NodeId } from '@warren/kernel'
 import {
   completeReplicas,
-  hasCapability,
   isStream,
   type Metadata,
   type NodeIncarnation,
@@ -56,7 +55,7 @@ export type QueueDecision = (view: ClusterView, queue: QueueRecord, logs?: Queue
 
 /** Returns the queues that need a verdict: the replicated ones that this node has had in sync. */
 export function comparedQueues({ metadata, self, isStandby }: ClusterView): readonly QueueRecord[] {
-  if (isStandby || !hasCapability(metadata.featureFlags, 'comparesLogs')) return []
+  if (isStandby) return []
   return metadata.queuesNotAlone().filter((queue) => {
     const isReplicated = queue.durable && queue.syncSet.length + queue.parted.length > 1
     return isReplicated && !isStream(queue) && wasInSync(queue, self)

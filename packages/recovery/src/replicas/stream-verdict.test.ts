@@ -208,7 +208,6 @@ describe('LEAD-5: a verified log that has not been compared since the start', ()
     ['that replica was never in sync', 'a', { record: { syncSet: ['a', 'b'] } }],
     ['the stream is new', 'a', { record: { epoch: 1 } }],
     ['its site was promoted', 'a', { isPromoted: true }],
-    ['the cluster does not compare logs', 'a', { featureFlags: [] }],
   ])('if %s, the leader is "%s"', (_title, leader, more) => {
     expect(leaderOf(afterStart(own, { b: own }, more))).toBe(leader)
   })
@@ -239,7 +238,6 @@ describe('RESORT-11', () => {
     ['the only replica may never have had a file', 'a', lost(0), {}, { record: ONLY }],
     ['the only replica is in its first epoch', 'a', lost(5), {}, { record: { ...ONLY, epoch: 1 } }],
     ['the only replica was promoted', 'a', lost(5), {}, { record: ONLY, isPromoted: true }],
-    ['the cluster does not report losses', 'a', lost(5), {}, { record: ONLY, featureFlags: [] }],
     ['all replicas have lost files', 'a', lost(5), { b: lost(5), c: lost(5) }, {}],
     [
       'all but the standby replica have lost files',
@@ -265,7 +263,6 @@ test.each([
   ['has caught up since its start', false, { isCompared: true }],
   ['is one of three complete replicas', false, { record: RECORD }],
   ['is outdated', false, { record: { ...RECORD, syncSet: ['a', 'c'], parted: ['b'] } }],
-  ['is in a cluster that does not compare logs', false, { metadata: metadataWith({ featureFlags: [] }) }],
 ])('LEAD-6: a follower that %s becomes unverified: %s', (_title, expected, more) => {
   const record = { ...RECORD, syncSet: ['a', 'b'], parted: ['c'] }
   const evidence = { metadata: metadataWith(), record, self: 'b', isCompared: false, endIndex: 5, confirmableIndex: 6 }

@@ -26,7 +26,6 @@ import type { NodeId } from '@warren/kernel'
 import {
   type Command,
   completeReplicas,
-  hasCapability,
   type Metadata,
   type QueueRecord,
   replicasMin,
@@ -113,10 +112,9 @@ interface FollowerEvidence {
 
 /** LEAD-6. True if a follower must record its log as cut before its replication session begins. */
 export function mustUnverifyFollower(evidence: FollowerEvidence): boolean {
-  const { metadata, record, self, isCompared, endIndex, confirmableIndex } = evidence
+  const { record, self, isCompared, endIndex, confirmableIndex } = evidence
   if (isCompared || endIndex >= confirmableIndex) return false
-  const mayLeadAlone = completeReplicas(record).includes(self) && !hasSpareReplica(record)
-  return mayLeadAlone && hasCapability(metadata.featureFlags, 'comparesLogs')
+  return completeReplicas(record).includes(self) && !hasSpareReplica(record)
 }
 
 /** LEAD-1 to LEAD-4. Returns undefined while answers are missing. */
@@ -157,7 +155,7 @@ function mayDecideAmongCuts(evidence: StreamEvidence, answers: readonly Answer[]
 function furthestReplica(evidence: StreamEvidence): NodeId | undefined {
   const { metadata, record, self, own, answers, refusals } = evidence
   const isExempt = evidence.isCompared || record.epoch === 1 || evidence.isPromoted
-  if (isExempt || !hasCapability(metadata.featureFlags, 'comparesLogs')) return self
+  if (isExempt) return self
 
   const rivals = record.mirrors.filter((node) => wasInSync(record, node) && evidence.reachable.has(node))
   const isAwaited = (node: NodeId): boolean => !answers.has(node) && (refusals.get(node) ?? 0) < REFUSALS_MAX
@@ -179,8 +177,7 @@ function needsRestore(evidence: StreamEvidence): boolean {
   if (!isLost(own) || record.epoch === 1 || isPromoted) return false
   if (!answersOf(evidence, otherCompleteReplicas(evidence)).every(isLost)) return false
 
-  const isOnlyReplica =
-    record.mirrors.length === 0 && own.endIndex > 0 && hasCapability(metadata.featureFlags, 'reportsLogLoss')
+  const isOnlyReplica = record.mirrors.length === 0 && own.endIndex > 0
   return isOnlyReplica || standbySourcesOf(metadata, record).length > 0
 }
 

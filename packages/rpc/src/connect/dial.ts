@@ -230,7 +230,7 @@ function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {
   }
 }
 
-/** gRPC has one status for all of these causes. grpc-js and released nodes name the cause only in its text. */
+/** gRPC has one status for all of these causes. grpc-js and nodes name the cause only in its text. */
 function causeInGrpcText(text: string): 'notRunning' | 'refused' | 'unknownHost' | 'noAnswer' {
   if (text === NOT_RUNNING_TEXT) return 'notRunning'
   if (text.includes('ECONNREFUSED')) return 'refused'

@@ -57,8 +57,8 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           history: message.history === undefined ? null : historyToWire(message.history),
           health: message.health === undefined ? null : { ...message.health, lateNodes: [...message.health.lateNodes] },
           isWriteBehind: message.isWriteBehind ?? null,
-          settings: message.settings ?? null,
-          clock: message.clock ?? null,
+          settings: message.settings,
+          clock: message.clock,
           alarms: [...alarms],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
@@ -95,6 +95,9 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
     case 'heartbeat': {
       const { name, lineage, reachableNodes, alarms, vhostAlarms, history, syncedBlock } = envelope.heartbeat
       const counts = withDefaults(envelope.heartbeat, { promotions: 0, knownPromotions: 0 })
+      const settings = settingsFromWire(envelope.heartbeat.settings ?? {})
+      const clock = withDefaults(envelope.heartbeat.clock ?? {}, { wallMs: 0, nowMs: 0 })
+      if (settings === undefined || !Number.isFinite(clock.wallMs + clock.nowMs)) return undefined
       return {
         kind: 'heartbeat',
         ...withDefaults(envelope.heartbeat, HEARTBEAT_DEFAULTS),
@@ -103,8 +106,8 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         ...(history != null && { history: historyFromWire(history) }),
         ...(envelope.heartbeat.health != null && { health: healthFromWire(envelope.heartbeat.health) }),
         ...(envelope.heartbeat.isWriteBehind === true && { isWriteBehind: true }),
-        ...settingsFromWire(envelope.heartbeat.settings),
-        ...clockFromWire(envelope.heartbeat.clock),
+        settings,
+        clock,
         name: (name ?? '') as NodeName,
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],
@@ -147,11 +150,8 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
   }
 }
 
-/** Invalid settings count as absent, because timers and leases are derived from them. */
-function settingsFromWire(
-  wire: warren.peer.SharedSettings.$Properties | null | undefined,
-): Pick<Heartbeat, 'settings'> {
-  if (wire == null) return {}
+/** Undefined if they are invalid, because timers and leases are derived from them. */
+function settingsFromWire(wire: warren.peer.SharedSettings.$Properties): Heartbeat['settings'] | undefined {
   const settings = withDefaults(wire, {
     configuredMs: 0,
     intervalMs: 0,
@@ -161,13 +161,7 @@ function settingsFromWire(
   })
   const isValid =
     isDuration(settings.configuredMs) && isDuration(settings.intervalMs) && Number.isFinite(settings.leasesLeftMs)
-  return isValid ? { settings } : {}
-}
-
-function clockFromWire(wire: warren.peer.ClockReading.$Properties | null | undefined): Pick<Heartbeat, 'clock'> {
-  if (wire == null) return {}
-  const clock = withDefaults(wire, { wallMs: 0, nowMs: 0 })
-  return Number.isFinite(clock.wallMs + clock.nowMs) ? { clock } : {}
+  return isValid ? settings : undefined
 }
 
 function isDuration(ms: number): boolean {
@@ -193,8 +187,10 @@ function historyFromWire(history: warren.peer.LogHistory.$Properties): LogHistor
   const starts = (history.starts ?? []).map(({ term, index, id, forkedAfter }) => {
     return { term: term ?? 0, index: index ?? 0, id: id ?? 0, forkedAfter: forkedAfter ?? undefined }
   })
-  const end = history.lastIndex != null && { lastIndex: history.lastIndex }
-  return { starts, ...end, ...withDefaults(history, { commitIndex: 0, term: 0, isLeader: false, isWhole: false }) }
+  return {
+    starts,
+    ...withDefaults(history, { lastIndex: 0, commitIndex: 0, term: 0, isLeader: false, isWhole: false }),
+  }
 }
 
 function isAlarm(text: string): text is Alarm {

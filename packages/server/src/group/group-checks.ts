@@ -4,7 +4,7 @@ import type { Peer } from '@warren/cluster'
 import type { Address, Config } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { additionalNodeName } from '@warren/kernel'
-import { flagFor, hasCapability, type Metadata } from '@warren/model'
+import type { Metadata } from '@warren/model'
 import { accepts } from '@warren/platform'
 import { MEMORY_USES } from '@warren/resources'
 import { WORKING_WATERMARK_BYTES_MIN } from '../application/resource-monitor.ts'
@@ -17,12 +17,6 @@ const MIB = 1024 ** 2
 const DEFINITIONS_PART_MAX = 0.9
 
 export function checkCluster({ nodeName, nodesPerMachine }: Config, metadata: Metadata): void {
-  if (nodesPerMachine > 1 && !hasCapability(metadata.featureFlags, 'runsNodeGroups')) {
-    throw new Error(
-      `nodes_per_machine = ${nodesPerMachine} needs the feature flag ${flagFor('runsNodeGroups')}. Start with one node, and run "ctl enable_feature_flag ${flagFor('runsNodeGroups')}" first`,
-    )
-  }
-
   // A blank node would replace a stopped member of its name.
   for (let number = 2; number <= nodesPerMachine; number += 1) {
     const name = additionalNodeName(nodeName, number)

@@ -13,7 +13,7 @@ export interface Identity {
   readonly role: MemberRole
   /** The incarnation of the last start. Each start increments it. */
   readonly incarnation: Incarnation
-  /** The latest starts, which have not been announced (RESTORED-1). Void if an older version has started after `last`. */
+  /** The latest starts, which have not been announced (RESTORED-1). Void unless `last` is the last start. */
   readonly unannounced?: { readonly first: Incarnation; readonly last: Incarnation } | undefined
   /** The logs may lack messages for which the cluster counts on them, and the node has yet to report that (RESTORED-2). */
   readonly isOutdated?: true | undefined

@@ -222,7 +222,7 @@ export class NodeDiscovery {
     return true
   }
 
-  /** A node that already has data keeps working, as it did in earlier releases. */
+  /** A node that already has data keeps working. */
   #checkStandalone(): Result<void, StartRefusal> {
     const { config, identity, log } = this.#dependencies
     const { formationRefusal: reason } = config

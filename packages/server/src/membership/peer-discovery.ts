@@ -43,7 +43,7 @@ export async function probePeer({ cookie, tls, self, ownPort }: ProbeOptions, pe
     onRow: () => undefined,
   })
   if (!answer.ok) return unreachable(answer.error)
-  const facts = (answer.value ?? {}) as Partial<FormationState> // An older version omits some fields.
+  const facts = (answer.value ?? {}) as Partial<FormationState> // Every release answers, so that none is taken for absent.
   const { site, listed, membership, hasDiscovery = false } = facts
   if (facts.state === 'blank') return { kind: 'blank', ...(site !== undefined && { site }), ...(listed && { listed }) }
 

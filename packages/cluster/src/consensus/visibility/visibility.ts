@@ -26,8 +26,9 @@
  */
 
 import type { Clock, Incarnation, Lineage, NodeId, Timers } from '@warren/kernel'
-import { type Command, hasCapability, type MemberRecord, type Metadata } from '@warren/model'
+import type { Command, MemberRecord, Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
+import { reportsAppliedIndexes } from '../../formats/disabled-flags.ts'
 import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
 import type { PeerSettings } from '../../peers/peer-settings.ts'
@@ -44,7 +45,7 @@ interface LocalReplica {
   barrier(done: BarrierDone, awaitsIndex: boolean): void
 }
 
-export type LeaseLengths = Pick<PeerSettings, 'leaseMs' | 'configuredLeaseMs' | 'inheritedLeaseMs'>
+export type LeaseLengths = Pick<PeerSettings, 'leaseMs' | 'inheritedLeaseMs'>
 
 interface VisibilityOptions {
   readonly self: { readonly id: NodeId; readonly incarnation: Incarnation }
@@ -182,7 +183,7 @@ export class Visibility {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
       if (message.stampMs !== undefined) {
-        this.#grantedMs = message.leaseMs ?? this.#options.leases.configuredLeaseMs // MIXED-2
+        this.#grantedMs = message.leaseMs ?? 0 // MIXED-2
         this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#grantedMs)
       }
       this.#markVisible(message.index)
@@ -213,8 +214,8 @@ export class Visibility {
 
   tick(nowMs: number): void {
     this.#deferred.tick(nowMs)
-    const { self, leases } = this.#options
-    const renewalMs = Math.min(this.#grantedMs, leases.leaseMs(self.id)) / RENEWALS
+    const { leases } = this.#options
+    const renewalMs = Math.min(this.#grantedMs, leases.leaseMs) / RENEWALS
     if (this.#leading === undefined) {
       const isUrgent = this.#deferred.from > 0 || nowMs >= this.#leaseUntilMs
       if (isUrgent || nowMs - this.#reportedAtMs >= renewalMs) this.#report()
@@ -237,7 +238,7 @@ export class Visibility {
   }
 
   get #isOn(): boolean {
-    return hasCapability(this.#replica.metadata.featureFlags, 'awaitsVisibleChanges')
+    return reportsAppliedIndexes(this.#replica.metadata)
   }
 
   /** The leases of this term, or undefined if this node is not the leader. */
@@ -284,7 +285,7 @@ export class Visibility {
       this.#proofsUnderWay.delete(proof)
       if (error !== undefined || this.#leading !== book || node.term !== term) return
       this.#provedAtMs = startMs
-      const untilMs = startMs + this.#options.leases.leaseMs(this.#options.self.id)
+      const untilMs = startMs + this.#options.leases.leaseMs
       this.#leaseUntilMs = Math.max(this.#leaseUntilMs, untilMs) // Extensions may have overtaken a full proof.
       book.caughtUp(this.#replica.appliedIndex)
       for (const stamp of stamps) this.#renew(book, stamp, proof)
@@ -295,7 +296,7 @@ export class Visibility {
 
   #renew(book: LeaseBook, { node, stampMs }: Stamp, proof: Proof): void {
     const { clock, tell, leases } = this.#options
-    const leaseMs = leases.leaseMs(node)
+    const leaseMs = leases.leaseMs
     const { lineage, metadata, appliedIndex } = this.#replica
     if (metadata.member(node)?.running !== true) return
     if (proof === 'extension' && this.#declaredDown.has(node)) return // VISIBLE-5, VISIBLE-6

@@ -1,6 +1,7 @@
 /** Users of the internal authentication backend, and their permissions. */
 
 import type { UserName, VhostName } from '@warren/kernel'
+import { oldRuleRefusal } from '../../formats/old-refusals.ts'
 import { compilePattern } from '../../patterns/pattern.ts'
 import type {
   AddUser,
@@ -16,7 +17,6 @@ import type { DomainError } from '../../schema/domain-error.ts'
 import { USER_LIMITS } from '../../schema/parameters.ts'
 import { change, type Decision, keep, refuse } from '../../state/decision.ts'
 import { type MetadataState, parameterKey } from '../../state/state.ts'
-import { flagFor, hasCapability } from '../../upgrades/capabilities.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
   const { name, passwordHash, tags } = command
@@ -107,9 +107,10 @@ function patternError(state: MetadataState, patterns: readonly string[]): Domain
   for (const pattern of patterns) {
     const compiled = compilePattern(pattern)
     if (!compiled.ok) return { kind: 'invalidRegex', pattern, reason: compiled.error.reason }
-    if (compiled.value.isBeyondRe2 && !hasCapability(state.featureFlags, 'matchesLookAround')) {
-      return { kind: 'featureFlagDisabled', flag: flagFor('matchesLookAround') }
-    }
+    const oldRefusal = compiled.value.isBeyondRe2
+      ? oldRuleRefusal(state.featureFlags, 'patternsLackLookAround')
+      : undefined
+    if (oldRefusal !== undefined) return oldRefusal
   }
   return undefined
 }

@@ -5,19 +5,19 @@
  * first would leave the complete replicas (QUORUM-3), as if the others had continued to confirm without it.
  */
 import type { NodeId } from '@warren/kernel'
+import { followsOldRule } from '../../formats/old-rules.ts'
 import type { NodeUp, YieldReplica } from '../../schema/command.ts'
 import { needsMajority } from '../../schema/queue-types.ts'
 import { replicasMin } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import type { MetadataState } from '../../state/state.ts'
-import { hasCapability } from '../../upgrades/capabilities.ts'
 
 /** OUTAGE-1. A member can yield a replica, or announce its start, before the Raft leader has declared any member down. */
 export function restartedPeers(
   state: MetadataState,
   { reachableNodes = [] }: NodeUp | YieldReplica,
 ): readonly NodeId[] {
-  if (!hasCapability(state.featureFlags, 'comparesLogs')) return []
+  if (followsOldRule(state.featureFlags, 'logsAreNotCompared')) return []
   return reachableNodes.flatMap(({ node, incarnation }) => {
     const peer = state.members.get(node)
     return peer?.running === true && peer.incarnation < incarnation ? node : []

@@ -12,8 +12,8 @@ import {
   vole,
 } from '../../metadata.arbitrary.ts'
 import { setPolicy } from '../../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
+import { FEATURE_FLAG_NAMES } from '../../upgrades/flag-table.ts'
 
 let replica: Replica
 const queue = () => replica.queue('q')

@@ -1,11 +1,6 @@
 /** The rows of `SETTINGS` for the lifetime, limits, type and placement of a queue. */
 
-import {
-  QUORUM_PRIORITIES_ARGUMENT,
-  RABBITMQ_4_DEFINITIONS,
-  WARREN_0_4,
-  WARREN_0_6,
-} from '../../schema/feature-flags.ts'
+import { QUORUM_PRIORITIES_ARGUMENT } from '../../schema/argument-names.ts'
 import { QUEUE_TYPE_NAMES } from '../../schema/queue-types.ts'
 import { ALL_TYPES, QUEUES_ONLY, type Setting } from './setting.ts'
 import {
@@ -193,7 +188,7 @@ export const BASIC_SETTINGS = {
   overflow: {
     argument: 'x-overflow',
     type: oneOf(['drop-head', 'reject-publish', 'reject-publish-dlx'], () => ({ kind: 'invalidOverflow' })),
-    policy: { key: 'overflow', invalid: 'overflow value', operator: { flag: RABBITMQ_4_DEFINITIONS } },
+    policy: { key: 'overflow', invalid: 'overflow value', operator: {} },
     flag: undefined,
     classic: 'checked',
     quorum: 'checked',
@@ -230,7 +225,7 @@ export const BASIC_SETTINGS = {
     policy: {
       key: 'queue-version',
       invalid: 'queue-version value',
-      operator: { flag: RABBITMQ_4_DEFINITIONS, merge: (_own, operator) => operator },
+      operator: { merge: (_own, operator) => operator },
     },
     flag: undefined,
     classic: 'checked',
@@ -292,7 +287,7 @@ export const BASIC_SETTINGS = {
     argument: QUORUM_PRIORITIES_ARGUMENT,
     type: QUORUM_PRIORITIES,
     policy: undefined,
-    flag: WARREN_0_4,
+    flag: undefined,
     classic: 'refused',
     quorum: 'checked',
     stream: 'refused',
@@ -313,7 +308,7 @@ export const BASIC_SETTINGS = {
     policy: {
       key: 'queue-master-locator',
       invalid: (value, key) => `${value} invalid ${key} value`,
-      operator: { flag: RABBITMQ_4_DEFINITIONS },
+      operator: {},
     },
     flag: undefined,
     classic: 'checked',
@@ -373,7 +368,6 @@ export const BASIC_SETTINGS = {
     argument: 'x-consumer-timeout',
     type: COUNT,
     isUncompared: true,
-    comparedBefore: WARREN_0_6,
     policy: { key: 'consumer-timeout', invalid: 'consumer timeout' },
     flag: undefined,
     classic: 'checked',

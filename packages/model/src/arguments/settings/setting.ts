@@ -8,16 +8,12 @@ export interface Setting<Value> extends Readonly<Record<QueueType, TypeSupport>>
   readonly type: ValueType<Value>
   readonly policy: PolicyKey | undefined
   /**
-   * The flag of the release that adds the setting. Older nodes ignore the argument and refuse the policy key, so both are
-   * refused until the flag is enabled. Undefined if every release has the setting.
+   * The flag of this release, if it adds the setting. The previous release ignores the argument and refuses the policy key, so
+   * both are refused until the flag is enabled.
    */
   readonly flag: FeatureFlag | undefined
-  /** Only for early settings: until the flag is enabled, the argument is accepted with any value. */
-  readonly isAcceptedBeforeFlag?: true
   /** A redeclare may give another value, or none. */
   readonly isUncompared?: true
-  /** Earlier releases compare the argument, so `isUncompared` applies only once this flag is enabled. */
-  readonly comparedBefore?: FeatureFlag
   /**
    * - `none`: the setting does not decide whether a publish is accepted.
    * - `length`: it is a length limit, or says what a full queue does.

@@ -1,6 +1,5 @@
 /** The rows of `SETTINGS` that apply only to streams. */
 
-import { RABBITMQ_4_DEFINITIONS, WARREN_0_6 } from '../../schema/feature-flags.ts'
 import type { Setting } from './setting.ts'
 import { AGE, CLUSTER_SIZE, FILTER_BYTES, HEADER_NAME, INITIAL_OFFSET, SEGMENT_BYTES } from './value-types.ts'
 
@@ -47,7 +46,6 @@ export const STREAM_SETTINGS = {
     policy: {
       key: 'stream-filter-size-bytes',
       invalid: 'filter size. Valid range is 16-255',
-      flag: RABBITMQ_4_DEFINITIONS,
     },
     flag: undefined,
     classic: 'ignored',
@@ -85,8 +83,7 @@ export const STREAM_SETTINGS = {
     type: INITIAL_OFFSET,
     isUncompared: true,
     policy: undefined,
-    flag: WARREN_0_6,
-    isAcceptedBeforeFlag: true,
+    flag: undefined,
     classic: 'ignored',
     quorum: 'ignored',
     stream: 'checked',

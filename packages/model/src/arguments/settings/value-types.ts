@@ -107,7 +107,7 @@ const OFFSET = integer(0, (value) =>
   value > INITIAL_OFFSET_MAX ? { kind: 'tooLarge', value: String(value) } : undefined,
 )
 
-/** An older release may have stored any value. */
+/** A stored queue may have any value, from before the argument was validated. */
 export const INITIAL_OFFSET: ValueType<number> = {
   ...OFFSET,
   readArgument: (value) => (OFFSET.checkArgument(value, []) === undefined ? OFFSET.readArgument(value) : undefined),

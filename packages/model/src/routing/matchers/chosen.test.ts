@@ -17,7 +17,6 @@ import {
 } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'
 import type { Command } from '../../schema/command.ts'
-import { EXCHANGE_TYPES } from '../../schema/feature-flags.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 
 const KEYS = Array.from({ length: 3000 }, (_, i) => `order ${i}`)
@@ -29,7 +28,7 @@ beforeEach(() => {
     kind: 'bootstrap',
     clusterName: 'c',
     guestPasswordHash: 'hash',
-    featureFlags: [EXCHANGE_TYPES.name],
+    featureFlags: ['exchange_types'],
   })
   for (const name of ['a', 'b', 'c']) replica.declareQueue(name)
 })

@@ -14,7 +14,7 @@ import {
   toQueue,
   vhost,
 } from '../../metadata.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../../upgrades/flag-table.ts'
 import { explained } from '../routes.arbitrary.ts'
 import { hasSuperStreamArgument } from './super-stream-matcher.ts'
 import { murmurHash3 } from './text-hash.ts'
@@ -108,21 +108,15 @@ test('a stream that is bound twice counts twice for stream clients and keys, and
 })
 
 test.each([
-  ['a stream that is bound twice', { 'x-super-stream': true }, 'abca', 'abc'],
-  ['no x-super-stream', {}, 'abc', 'c'],
-])('with %s, keys move only when the feature flag is enabled', (_, given, bound, hashedBefore) => {
-  const flag = 'super_stream_bindings'
-  const { replica, add, route } = superStream(
-    given,
-    FEATURE_FLAG_NAMES.filter((name) => name !== flag),
-  )
+  ['a stream that is bound twice', { 'x-super-stream': true }, 'abca'],
+  ['no x-super-stream', {}, 'abc'],
+])('with %s, keys are hashed over all bindings', (_, given, bound) => {
+  const { replica, add, route } = superStream(given)
   for (const [order, name] of [...bound].entries()) add(name, order)
   const keys = [...'0123456789']
   const routes = () => keys.map((key) => route('c', { 'x-stream-key': key }))
   const hashedOver = (names) => keys.map((key) => names[murmurHash3(Buffer.from(key), 104_729) % names.length])
-  expect(routes()).toEqual(hashedOver(hashedBefore))
   expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c'])
-  replica.do({ kind: 'enableFeatureFlag', name: flag })
   expect(routes()).toEqual(hashedOver(bound))
 })
 

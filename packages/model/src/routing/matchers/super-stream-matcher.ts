@@ -8,7 +8,6 @@ import { type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import { isStream } from '../../schema/queue-types.ts'
 import type { ExchangeRecord } from '../../schema/record.ts'
-import { hasCapability } from '../../upgrades/capabilities.ts'
 import type { BindingNode, ExchangeNode, Matcher, QueueNode, RouteVisitor } from '../graph/node.ts'
 import { murmurHash3 } from './text-hash.ts'
 
@@ -51,13 +50,11 @@ export class SuperStreamMatcher implements Matcher {
   readonly isCacheable = false
   readonly #hasArgument: boolean
   readonly #direct: Matcher
-  readonly #featureFlags: ReadonlySet<string>
   /** Computed on first use after a change. */
   #ordered: readonly BindingNode[] | undefined = undefined
   #distinct: readonly BindingNode[] | undefined = undefined
 
-  constructor(hasArgument: boolean, direct: Matcher, featureFlags: ReadonlySet<string>) {
-    this.#featureFlags = featureFlags
+  constructor(hasArgument: boolean, direct: Matcher) {
     this.#hasArgument = hasArgument
     this.#direct = direct
   }
@@ -96,10 +93,8 @@ export class SuperStreamMatcher implements Matcher {
     else visitor.reach(chosen.target)
   }
 
-  /** The list that keys are hashed over, if any. Until the feature flag is enabled, it is that of the older members. */
+  /** The list that keys are hashed over, if any. */
   hashedBindings(): readonly BindingNode[] | undefined {
-    if (!hasCapability(this.#featureFlags, 'hashesAllBindings'))
-      return this.#hasArgument ? this.#distinctBindings() : undefined
     this.#ordered ??= orderedPartitions(this.bindings())
     return this.isSuperStream ? this.#ordered : undefined
   }

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { addMember, hare, mole, nodeUp, Replica, table, vole } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'
 import { anyCommand, siteCommand } from '../../schema/command.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../../schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../../upgrades/flag-table.ts'
 import { validateCommand } from '../../validation/validate-command.ts'
 
 const featureFlags = FEATURE_FLAG_NAMES

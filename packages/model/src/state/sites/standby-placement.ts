@@ -32,7 +32,7 @@ export function standbyFor(state: MetadataState, queue: QueueFacts): NodeId | un
 
 /**
  * `keep`: a replica stays wherever it can. `select`: also drops the replicas of SITE-7 in vhosts that are not covered.
- * `rebalance`: moves replicas without SITE-9, as clusters do until `WARREN_0_5` is enabled.
+ * `rebalance`: moves replicas without SITE-9, only under the old rule `standbysMoveAtOnce`.
  */
 type Assignment = 'keep' | 'select' | 'rebalance'
 

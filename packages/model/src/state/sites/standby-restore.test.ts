@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { oldFlag } from '../../formats/old-flags.arbitrary.ts'
 import {
   addStandby,
   clusterAfter,
@@ -22,8 +23,8 @@ import {
 } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'
 import { clearPolicy, setPolicy } from '../../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES, WARREN_0_5 } from '../../schema/feature-flags.ts'
 import { standbySourcesOf, standbysOf } from '../../standby/standby-replicas.ts'
+import { FEATURE_FLAG_NAMES } from '../../upgrades/flag-table.ts'
 
 const [lark, kite] = ['lark-id', 'kite-id']
 const remove = (id) => ({ kind: 'removeMember', id })
@@ -273,7 +274,7 @@ test('a snapshot keeps the moves, the restores and the missed promotions', () =>
 })
 
 test('without the feature flag, every command has the effect that it has on a node of 0.4.0', () => {
-  const flags = allFlagsExcept(WARREN_0_5)
+  const flags = allFlagsExcept(oldFlag('warren_0.5.0'))
   expect(twoSites([remove(hare)], flags).queue('classic')).toBeUndefined()
   expect(rebalancing(flags).standbys()).toEqual([lark])
 

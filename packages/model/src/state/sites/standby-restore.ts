@@ -14,11 +14,11 @@
  * without any other replica is restoring if it has kept a part of its log, only to skip the lost offsets.
  */
 import { type NodeId, present, type QueueUid } from '@warren/kernel'
+import { followsOldRule } from '../../formats/old-rules.ts'
 import { isStream } from '../../schema/queue-types.ts'
 import { completeReplicas } from '../../schema/quorum.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import { hasOtherCopy, promotedReplicasOf, standbysOf } from '../../standby/standby-replicas.ts'
-import { hasCapability } from '../../upgrades/capabilities.ts'
 import type { Change } from '../change.ts'
 import { nextEpoch, promote, without } from '../placement.ts'
 import type { MetadataState } from '../state.ts'
@@ -39,12 +39,12 @@ export function restoreAfterTakeOver(
   const { isRestoring, restoreCause } = queue
   const isNeeded = hasStandbyCopy(state, queue) && !completeReplicas(queue).includes(node)
   if (isRestoring === true || !isNeeded) return { isRestoring, restoreCause }
-  const isLimited = hasCapability(state.featureFlags, 'limitsForcedRestores')
+  const isLimited = !followsOldRule(state.featureFlags, 'forcedRestoresWait')
   return { isRestoring: true, restoreCause: isLimited ? { kind: 'forcedStart' } : restoreCause }
 }
 
 function hasStandbyCopy(state: MetadataState, queue: QueueRecord): boolean {
-  return queue.standby !== undefined && hasCapability(state.featureFlags, 'restoresFromStandby')
+  return queue.standby !== undefined && !followsOldRule(state.featureFlags, 'standbyCopiesAreDiscarded')
 }
 
 /**

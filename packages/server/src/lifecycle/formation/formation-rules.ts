@@ -30,11 +30,11 @@ export type PeerState =
       readonly address: PeerAddress
       readonly isRunning: boolean
       readonly isStandby?: boolean
-      /** An older version reports neither of these. */
+      /** Both are absent for a member that has stopped responding. */
       readonly membership?: StoredMembership
       readonly hasDiscovery?: boolean
     }
-  /** An older version reports no site. `listed`: the peer's configured list, possibly with ports, if it reports one. */
+  /** `listed`: the peer's configured list, possibly with ports, if it reports one. */
   | { readonly kind: 'blank'; readonly site?: string; readonly listed?: readonly NodeName[] }
   /** `responds`: the peer responds, but its state cannot be read. */
   | { readonly kind: 'silent'; readonly reason: string; readonly responds: boolean }

@@ -5,8 +5,7 @@
  * DUPLICATE-4 A refused copy records the refusal in its data directory, exits, and does not start again until an operator
  * decides. Otherwise its service manager would restart it until it meets the original's next restart.
  * DUPLICATE-5 A process that has served in its cluster only logs a refusal, so that no copy can make the original exit.
- * DUPLICATE-6 A renamed member first probes its own former address, because its peers may run an older release, or be
- * copies too.
+ * DUPLICATE-6 A renamed member first probes its own former address, because its peers may be copies too.
  */
 import {
   BRIEF_CONNECT_MS,

@@ -26,7 +26,7 @@ const FILE = jsonObject<{ readonly version: number; readonly logs: readonly Peer
   ({ version, logs }) => version === VERSION && Array.isArray(logs) && logs.every(isPeerLog),
 )
 
-/** The question is the sender's last announced incarnation. The answer is 0 without a record. Needs `WARREN_0_5`. */
+/** The question is the sender's last announced incarnation. The answer is 0 without a record. */
 const SYNCED_BLOCK: RequestType<number, number> = {
   name: 'synced-block',
   question: jsonPayload(Number.isSafeInteger),

@@ -1,6 +1,6 @@
 /** Carries out the verdict on a starting node's incarnation: step 2 in the package `recovery` (RESTORED-1). */
 import type { LocalMember } from '@warren/cluster'
-import { assertNever, DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
+import { DiskFullError, type Incarnation, type NodeName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { decideIncarnation } from '@warren/recovery'
 
@@ -29,21 +29,9 @@ export function checkIncarnation(
   metadata: Metadata,
   self: LocalMember,
   { firstUnannounced }: StartRecord,
-): RestoredNode | { readonly kind: 'diverged'; readonly text: string } | undefined {
+): RestoredNode | undefined {
   const verdict = decideIncarnation({ metadata, self, firstUnannounced })
-  switch (verdict.kind) {
-    case 'continue':
-      return undefined
-    case 'restart':
-      return { kind: 'restored', unusedIncarnation: verdict.incarnation }
-    case 'refuse': {
-      const { count, example } = verdict
-      const text = `this node's data directory was restored from an older copy. Starting it would replace the newer replicas that other nodes have of ${count} of its queues, such as '${example.name}' in vhost '${example.vhost}'. Start all other nodes first. If this error remains: ${rejoinAdvice(self.name)}`
-      return { kind: 'diverged', text }
-    }
-    default:
-      return assertNever(verdict)
-  }
+  return verdict.kind === 'restart' ? { kind: 'restored', unusedIncarnation: verdict.incarnation } : undefined
 }
 
 interface StandbyStart {

@@ -1,33 +1,23 @@
-import type { UserName } from '@warren/kernel'
+
 import { describe, expect, test } from 'vitest'
-import { changeQueue, clusterAfter, guest, merged } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
+import { changeQueue, clusterAfter, merged } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import {
   addMember,
   allFlagsExcept,
-  declareExchange,
   declareQueue,
   hare,
   mole,
   nodeUp,
-  queueName,
   Replica,
   vhost,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
+import { FEATURE_FLAG_NAMES, missingFeatureFlags, PREVIOUS_RELEASE, REQUIRED_FLAG_NAMES } from './flag-table.ts'
 import { disabledFlagOf } from '../validation/disabled-flag.ts'
-import type { Command } from './command.ts'
-import {
-  declarer,
-  exchangeDeclarer,
-  FEATURE_FLAG_NAMES,
-  FEDERATION,
-  missingFeatureFlags,
-  PORTABLE_QUEUE_CHANGES,
-  QUEUE_MAINTENANCE,
-  WARREN_0_4,
-} from './feature-flags.ts'
+import type { Command } from '../schema/command.ts'
 
 function founded(featureFlags: readonly string[]): Replica {
   const replica = new Replica()
@@ -59,23 +49,20 @@ describe('feature flags', () => {
     expect(replica.refuse(enable('unheard-of'))).toMatchObject({ kind: 'featureFlagUnsupported' })
   })
 
-  test("an exchange's internal queue has an owner only when every member records one", () => {
-    const older = FEATURE_FLAG_NAMES.filter((name) => name !== 'exchange_declarers')
-    const replica = founded(older)
-    const ownerAfterDeclaring = (name: string): string | undefined => {
-      const user = exchangeDeclarer(replica.metadata.featureFlags, 'ann' as UserName)
-      replica.do(declareExchange(name, { type: 'x-recent-history', ...user }))
-      const queue = Metadata.restore(replica.metadata.snapshot()).queue(vhost, queueName(`amq.recent-history.${name}`))
-      expect(queue).toBeDefined()
-      return queue?.declaredBy
-    }
-    replica.do({ ...nodeUp(hare, 1), featureFlags: FEATURE_FLAG_NAMES } as Command)
-    replica.do({ ...addMember(mole), featureFlags: older } as Command)
-    expect(replica.refuse(enable('exchange_declarers'))).toMatchObject({ kind: 'featureFlagUnsupported' })
-    expect(ownerAfterDeclaring('mixed')).toBeUndefined()
-    replica.do(up(FEATURE_FLAG_NAMES))
-    replica.do(enable('exchange_declarers'))
-    expect(ownerAfterDeclaring('upgraded')).toBe('ann')
+
+  test('all can be enabled for the named members, whatever their records list, but not beside another member', () => {
+    const replica = founded([])
+    const all = { kind: 'enableAllFeatureFlags', names: ['one', 'two'], nodes: [hare] } as const
+    replica.do({ ...addMember(mole), featureFlags: ['one'] })
+    expect(replica.refuse(all)).toMatchObject({ kind: 'featureFlagUnsupported' })
+    replica.do({ ...all, nodes: [hare, mole] })
+    expect([...replica.metadata.featureFlags]).toEqual(['one', 'two'])
+    expect(replica.metadata.member(mole)?.featureFlags, 'the record still describes the last run').toEqual(['one'])
+  })
+
+  test('the required ones are those of the previous release', () => {
+    expect(REQUIRED_FLAG_NAMES.at(-1)).toBe(`warren_${PREVIOUS_RELEASE}`)
+    expect(FEATURE_FLAG_NAMES.length - REQUIRED_FLAG_NAMES.length, 'a release adds one flag').toBe(1)
   })
 
   test('a node without an enabled one does not come up', () => {
@@ -107,21 +94,6 @@ describe('feature flags', () => {
 const RENAME = changeQueue({ uid: 1 }, 'q')
 const CLOSED = { kind: 'connectionClosed', connection: 'c' } as const
 
-test.each([
-  [
-    'former names',
-    declareQueue('q', { former: { names: [], declarations: [], original: [], reorderedAt: 0 } }),
-    PORTABLE_QUEUE_CHANGES,
-  ],
-  ['a merged change', merged(RENAME), PORTABLE_QUEUE_CHANGES],
-  ['a delivery burst', changeQueue(RENAME, 'q', { 'x-max-delivery-burst': 1 }), WARREN_0_4],
-  ['quorum defaults', { ...RENAME, quorumDefaults: { groupSize: 5 } }, WARREN_0_4],
-  ['listed exclusive queues', { ...CLOSED, queues: [1] }, WARREN_0_4],
-  ['a merged pause', merged({ kind: 'setQueuePaused', vhost, name: 'q', pausedAtMs: 1 }), QUEUE_MAINTENANCE],
-])('a command with %s needs a flag of its own', (_, command, flag) => {
-  expect(disabledFlagOf(command, new Set(allFlagsExcept(flag)))).toBe(flag.name)
-  expect(disabledFlagOf(command, new Set(FEATURE_FLAG_NAMES))).toBeUndefined()
-})
 
 test.each([declareQueue('q'), RENAME, CLOSED, merged(declareQueue('q'))])(
   'a plain $kind needs only the flag of its kind',
@@ -130,13 +102,10 @@ test.each([declareQueue('q'), RENAME, CLOSED, merged(declareQueue('q'))])(
   },
 )
 
-test('the declaring user is omitted while older members may exist', () => {
-  expect(declarer(new Set(), guest)).toEqual({})
-})
 
 test('a policy with an upstream needs the flag federation', () => {
   const command = setPolicy('p', '', { 'federation-upstream': 'u' })
 
-  expect(clusterAfter([], allFlagsExcept(FEDERATION)).refuse(command).kind).toBe('featureFlagDisabled')
+  expect(clusterAfter([], allFlagsExcept(oldFlag('federation'))).refuse(command).kind).toBe('featureFlagDisabled')
   expect([...clusterAfter([command]).metadata.policies(vhost)]).toHaveLength(1)
 })

@@ -1,0 +1,153 @@
+/** The capabilities of the releases up to 0.7.0, which every node that serves has. */
+import type { UserName } from '@warren/kernel'
+
+export const OLD_CAPABILITIES = {
+  storesNodeTags: { flag: { name: 'warren_0.7.0' } },
+  tracksDelayedMessages: { flag: { name: 'warren_0.7.0' } },
+  extendsImportedPolicies: { flag: { name: 'warren_0.7.0' } },
+  sendsLargeReplies: { flag: { name: 'warren_0.7.0' } },
+  namesRefusalCauses: { flag: { name: 'warren_0.7.0' } },
+  sendsMessageReferences: { flag: { name: 'warren_0.7.0' } },
+  marksExplicitRequeues: { flag: { name: 'warren_0.7.0' } },
+  keepsEpochsForParted: { flag: { name: 'warren_0.7.0' } },
+  reportsLogBacklog: { flag: { name: 'warren_0.6.0' } },
+  demotesNodes: { flag: { name: 'warren_0.6.0' } },
+  stampsRetained: { flag: { name: 'warren_0.6.0' } },
+  convertsRetainedExpiry: { flag: { name: 'warren_0.6.0' } },
+  confirmsReplays: { flag: { name: 'warren_0.6.0' } },
+  comparesLogs: { flag: { name: 'warren_0.6.0' } },
+  reservesIndexes: { flag: { name: 'warren_0.6.0' } },
+  dropsObsoleteOffsets: { flag: { name: 'warren_0.6.0' } },
+  storesPolicyOrigins: { flag: { name: 'warren_0.6.0' } },
+  appliesTargetGroupSize: { flag: { name: 'warren_0.6.0' } },
+  exchangesMqttTime: { flag: { name: 'warren_0.6.0' } },
+  reversesChunkTimes: { flag: { name: 'warren_0.6.0' } },
+  limitsForcedRestores: { flag: { name: 'warren_0.6.0' } },
+  appliesInitialOffsets: { flag: { name: 'warren_0.6.0' } },
+  appliesDeliveryTimes: { flag: { name: 'warren_0.6.0' } },
+  appliesNamePrefixes: { flag: { name: 'warren_0.6.0' } },
+  replaysPublishes: { flag: { name: 'warren_0.5.0' } },
+  expiresLosslessly: { flag: { name: 'warren_0.5.0' } },
+  runsNodeGroups: { flag: { name: 'warren_0.5.0' } },
+  replacesWipedNodes: { flag: { name: 'warren_0.5.0' } },
+  restoresFromStandby: { flag: { name: 'warren_0.5.0' } },
+  reportsLogLoss: { flag: { name: 'warren_0.5.0' } },
+  movesStandbysSafely: { flag: { name: 'warren_0.5.0' } },
+  keepsQueuesInSwitchover: { flag: { name: 'warren_0.5.0' } },
+  checksSwitchoverReadiness: { flag: { name: 'warren_0.5.0' } },
+  mergesAfterPromotion: { flag: { name: 'warren_0.5.0' } },
+  mirrorsAfterSiteChange: { flag: { name: 'warren_0.5.0' } },
+  skipsLostOffsets: { flag: { name: 'warren_0.5.0' } },
+  recordsClearedTopics: { flag: { name: 'warren_0.5.0' } },
+  coordinatesRepublishing: { flag: { name: 'warren_0.5.0' } },
+  hasLogExchange: { flag: { name: 'warren_0.5.0' } },
+  awaitsUnreachableNodes: { flag: { name: 'warren_0.4.0' } },
+  hasStandbySite: { flag: { name: 'warren_0.4.0' } },
+  reportsSavedCopies: { flag: { name: 'warren_0.4.0' } },
+  storesLongHeads: { flag: { name: 'warren_0.4.0' } },
+  shortensCommits: { flag: { name: 'warren_0.4.0' } },
+  reportsQuotaGrowth: { flag: { name: 'warren_0.4.0' } },
+  namesExceededLimits: { flag: { name: 'warren_0.4.0' } },
+  hasDormantReplicas: { flag: { name: 'warren_0.4.0' } },
+  slicesRequeueNotes: { flag: { name: 'warren_0.4.0' } },
+  slicesExclusiveDeletions: { flag: { name: 'warren_0.4.0' } },
+  rewindsConsumers: { flag: { name: 'warren_0.4.0' } },
+  storesQuorumDefaults: { flag: { name: 'warren_0.4.0' } },
+  keepsShovelPositions: { flag: { name: 'warren_0.4.0' } },
+  limitsDeliveryRates: { flag: { name: 'warren_0.4.0' } },
+  groupsJmsMessages: { flag: { name: 'warren_0.4.0' } },
+  raisesVhostAlarms: { flag: { name: 'warren_0.4.0' } },
+  storesPublisherClaims: { flag: { name: 'warren_0.4.0' } },
+  continuesWithoutMajority: { flag: { name: 'forced_lineage' } },
+  awaitsVisibleChanges: { flag: { name: 'seen_changes' } },
+  storesParameters: { flag: { name: 'parameters' } },
+  mirrorsQueues: { flag: { name: 'mirrored_queues' } },
+  ordersSuccessors: { flag: { name: 'replica_succession' } },
+  mergesDefinitions: { flag: { name: 'merged_definitions' } },
+  mergesQueueChanges: { flag: { name: 'portable_queue_changes' } },
+  fencesDeletions: { flag: { name: 'fenced_deletions' } },
+  rescuesMessages: { flag: { name: 'rescued_messages' } },
+  retainsDropped: { flag: { name: 'dropped_retention' } },
+  matchesLookAround: { flag: { name: 'look_around' } },
+  runsShovels: { flag: { name: 'shovels' } },
+  runsAmqp10Shovels: { flag: { name: 'amqp10_shovels' } },
+  storesShovelProgress: { flag: { name: 'shovel_progress' } },
+  runsFederation: { flag: { name: 'federation' } },
+  storesMigrationLosses: { flag: { name: 'migration_losses' } },
+  hasEventExchange: { flag: { name: 'rabbitmq_4_definitions' } },
+  matchesLikeRabbitmq4: { flag: { name: 'rabbitmq_4_policy_matching' } },
+  storesExtensions: { flag: { name: 'protocol_extensions' } },
+  storesMqttSessions: { flag: { name: 'mqtt_sessions' } },
+  routesMqttExactly: { flag: { name: 'mqtt_exact_routing' } },
+  acceptsLongTopics: { flag: { name: 'mqtt_long_topics' } },
+  fencesWills: { flag: { name: 'mqtt_will_fencing' } },
+  backsUpOnline: { flag: { name: 'online_backup' } },
+  spreadsReplicas: { flag: { name: 'failure_domains' } },
+  appliesSelectors: { flag: { name: 'message_selectors' } },
+  commitsAtomically: { flag: { name: 'atomic_commits' } },
+  commitsGroupAcks: { flag: { name: 'atomic_group_commits' } },
+  hashesAllBindings: { flag: { name: 'super_stream_bindings' } },
+  movesQueues: { flag: { name: 'queue_maintenance' } },
+  deduplicatesSalvage: { flag: { name: 'stream_salvage_deduplication' } },
+  toleratesFullDisks: { flag: { name: 'full_disk_tolerance' } },
+  limitsExactly: { flag: { name: 'exact_limits' } },
+} as const
+
+export const FORCED_LINEAGE = { name: 'forced_lineage' }
+export const MIRRORED_QUEUES = { name: 'mirrored_queues' }
+export const MAINTENANCE_MODE = { name: 'maintenance_mode_status' }
+export const OPERATOR_POLICIES = { name: 'operator_policies' }
+export const LOOK_AROUND = { name: 'look_around' }
+export const REPLICA_SUCCESSION = { name: 'replica_succession' }
+export const VISIBLE_CHANGES = { name: 'seen_changes' }
+export const MERGED_DEFINITIONS = { name: 'merged_definitions' }
+export const QUORUM_QUEUES = { name: 'quorum_queue' }
+export const EXCHANGE_TYPES = { name: 'exchange_types' }
+export const FENCED_DELETIONS = { name: 'fenced_deletions' }
+export const DELAYED_EXCHANGE = { name: 'delayed_exchange' }
+export const QUEUE_DECLARERS = { name: 'queue_declarers' }
+export const EXCHANGE_DECLARERS = { name: 'exchange_declarers' }
+export const SHOVELS = { name: 'shovels' }
+export const AMQP10_SHOVELS = { name: 'amqp10_shovels' }
+export const MIGRATION_LOSSES = { name: 'migration_losses' }
+export const FEDERATION = { name: 'federation' }
+export const DELAYED_RETRY = { name: 'delayed_retry' }
+export const KEEP_DROPPED = { name: 'dropped_retention' }
+export const MESSAGE_GROUPS = { name: 'message_groups' }
+export const MESSAGE_GROUP_POLICY = { name: 'message_group_policy' }
+export const DEDUPLICATION_EXCHANGE = { name: 'deduplication_exchange' }
+export const MESSAGE_TRACES = { name: 'message_traces' }
+export const CHANGED_QUEUES = { name: 'changed_queues' }
+export const RESCUED_MESSAGES = { name: 'rescued_messages' }
+export const NEWER_POLICIES = { name: 'newer_policies' }
+export const PORTABLE_QUEUE_CHANGES = { name: 'portable_queue_changes' }
+export const RABBITMQ_4_DEFINITIONS = { name: 'rabbitmq_4_definitions' }
+export const RABBITMQ_4_POLICY_MATCHING = { name: 'rabbitmq_4_policy_matching' }
+export const PROTOCOL_EXTENSIONS = { name: 'protocol_extensions' }
+export const MQTT_SESSIONS = { name: 'mqtt_sessions' }
+export const MQTT_EXACT_ROUTING = { name: 'mqtt_exact_routing' }
+export const MQTT_LONG_TOPICS = { name: 'mqtt_long_topics' }
+export const MQTT_WILL_FENCING = { name: 'mqtt_will_fencing' }
+export const STREAMS = { name: 'streams' }
+export const TRANSACTIONAL_EXCHANGE = { name: 'transactional_exchange' }
+export const ONLINE_BACKUP = { name: 'online_backup' }
+export const FAILURE_DOMAINS = { name: 'failure_domains' }
+export const MESSAGE_SELECTORS = { name: 'message_selectors' }
+export const ATOMIC_COMMITS = { name: 'atomic_commits' }
+export const ATOMIC_GROUP_COMMITS = { name: 'atomic_group_commits' }
+export const SUPER_STREAM_BINDINGS = { name: 'super_stream_bindings' }
+export const QUEUE_MAINTENANCE = { name: 'queue_maintenance' }
+export const SALVAGE_DEDUPLICATION = { name: 'stream_salvage_deduplication' }
+export const FULL_DISK_TOLERANCE = { name: 'full_disk_tolerance' }
+export const EXACT_LIMITS = { name: 'exact_limits' }
+export const SHOVEL_PROGRESS_FLAG = { name: 'shovel_progress' }
+export const WARREN_0_4 = { name: 'warren_0.4.0' }
+export const WARREN_0_5 = { name: 'warren_0.5.0' }
+export const WARREN_0_6 = { name: 'warren_0.6.0' }
+export const WARREN_0_7 = { name: 'warren_0.7.0' }
+export const PARAMETERS = { name: 'parameters' }
+
+export function declarer(_enabled: ReadonlySet<string>, user: UserName): { readonly user?: UserName } {
+  return { user }
+}
+export const exchangeDeclarer = declarer

@@ -1,0 +1,122 @@
+/**
+ * The feature flags of the releases up to 0.7.0, in the order in which they are enabled. None is ever removed or renamed:
+ * Raft logs and snapshots contain them, and `enable_feature_flag` accepts them.
+ */
+import { type FeatureFlag, stableFlag } from '../schema/feature-flags.ts'
+
+export const OLD_FLAGS: readonly FeatureFlag[] = [
+  stableFlag('cluster_member_rename', 'Renaming nodes with rename_cluster_node', ['renameMember']),
+  stableFlag(
+    'forced_lineage',
+    'A cluster that was forced to continue without a quorum is distinguished from the original',
+    ['startLineage'],
+  ),
+  stableFlag('policies', 'Policies for queues and exchanges', ['setPolicy', 'clearPolicy']),
+  stableFlag('mirrored_queues', 'Classic queue mirroring by policy', [
+    'growSyncSet',
+    'shrinkSyncSet',
+    'transferLeader',
+  ]),
+  stableFlag('maintenance_mode_status', 'Maintenance mode status', ['setDraining']),
+  stableFlag('operator_policies', 'Operator policies, which limit queues regardless of other policies', [
+    'setOperatorPolicy',
+    'clearOperatorPolicy',
+  ]),
+  stableFlag('look_around', 'Lookahead and lookbehind in permission and policy patterns'),
+  stableFlag(
+    'replica_succession',
+    'A queue that has lost all in-sync replicas waits for the last one that was in sync',
+  ),
+  stableFlag('seen_changes', 'A metadata change is confirmed once every node that serves clients has applied it'),
+  stableFlag('merged_definitions', 'Definitions created on the losing side of a partition are merged afterwards', [
+    'mergeDefinition',
+    'settleDefinitions',
+  ]),
+  stableFlag('quorum_queue', 'Support queues of type quorum', ['addReplica', 'removeReplica']),
+  stableFlag('exchange_types', 'Hashing and random exchange types'),
+  stableFlag('fenced_deletions', 'An unused queue is not deleted if its leader has changed in the meantime'),
+  stableFlag('delayed_exchange', 'The x-delayed-message exchange type'),
+  stableFlag('queue_declarers', 'Queues count against the limits of the user who declared them'),
+  stableFlag('exchange_declarers', 'Delayed messages count against the limits of the user who declared the exchange'),
+  stableFlag('shovels', 'Shovels, which move messages between brokers'),
+  stableFlag('amqp10_shovels', 'Dynamic shovels with the protocol amqp10'),
+  stableFlag('migration_losses', 'A migration remembers missing messages across restarts'),
+  stableFlag('federation', 'Exchange and queue federation'),
+  stableFlag('delayed_retry', 'Delayed retry of requeued messages, with backoff'),
+  stableFlag('dropped_retention', 'Retention of dropped messages'),
+  stableFlag('message_groups', 'Message groups, each delivered to one consumer at a time'),
+  stableFlag('message_group_policy', 'Policies can set message-group-key'),
+  stableFlag('deduplication_exchange', 'The x-message-deduplication exchange type'),
+  stableFlag('message_traces', 'Message tracing with OpenTelemetry'),
+  stableFlag('changed_queues', 'Changing the name, type and arguments of an existing queue', ['changeQueue']),
+  stableFlag('rescued_messages', 'A drained node can lead a queue if it has the only intact copy of damaged messages'),
+  stableFlag('newer_policies', 'Policies for one queue type, and the policy key federation-upstream-pattern'),
+  stableFlag(
+    'portable_queue_changes',
+    'In-place queue changes survive partitions and the export and import of definitions',
+  ),
+  stableFlag(
+    'rabbitmq_4_definitions',
+    'Policy values of RabbitMQ 4, exchanges of type x-local-random, and the event exchange',
+  ),
+  stableFlag(
+    'rabbitmq_4_policy_matching',
+    'Policies with queue-leader-locator or stream-filter-size-bytes apply to every queue type',
+  ),
+  stableFlag(
+    'protocol_extensions',
+    'Messages keep their AMQP 1.0 sections and MQTT properties, and consumers can use link credit',
+  ),
+  stableFlag('mqtt_sessions', 'MQTT sessions, subscriptions and retained messages', ['changeBindings']),
+  stableFlag('mqtt_exact_routing', 'MQTT subscriptions are routed exactly, and QoS 2 needs no deduplication header'),
+  stableFlag('mqtt_long_topics', 'MQTT topics and filters above 255 bytes, and retained messages above 4 MiB'),
+  stableFlag('mqtt_will_fencing', 'Queues discard an MQTT will that arrives after a later connection of its client'),
+  stableFlag('streams', 'Support queues of type stream'),
+  stableFlag('transactional_exchange', 'The x-transactional exchange type'),
+  stableFlag('online_backup', 'Backing up and restoring messages while the cluster runs'),
+  stableFlag('failure_domains', 'Replicas are spread over zones and machines, and can be rebuilt on other nodes', [
+    'setFailureDomain',
+    'spreadReplicas',
+    'rebuildReplica',
+    'growReplicas',
+  ]),
+  stableFlag('message_selectors', 'JMS message selectors, noLocal and unique client ids'),
+  stableFlag('atomic_commits', 'Transactions are atomic across nodes and replicated queues'),
+  stableFlag('atomic_group_commits', 'Transactions include the acknowledgements of consumer groups'),
+  stableFlag(
+    'super_stream_bindings',
+    'Keys are hashed over all bindings of a super stream, also if it lacks the argument x-super-stream',
+  ),
+  stableFlag('queue_maintenance', 'Pausing queues, and moving them to another node', ['setQueuePaused', 'moveQueue']),
+  stableFlag(
+    'stream_salvage_deduplication',
+    'Messages of named stream publishers are deduplicated when they are republished after a partition',
+  ),
+  stableFlag('full_disk_tolerance', 'Definitions can change while a minority of the disc nodes has a full disk'),
+  stableFlag('exact_limits', 'Simultaneous declarations cannot exceed a cluster limit'),
+  stableFlag('shovel_progress', 'A restarted dynamic shovel keeps its stream position and src-delete-after count'),
+  stableFlag('parameters', 'Runtime parameters and limits of vhosts and users', ['setParameter', 'clearParameter']),
+  stableFlag('warren_0.4.0', 'The changes of Warren 0.4.0 that every node must support; changelog.md lists them', [
+    'nodeUnreachable',
+    'nodeReturned',
+    'standbyUp',
+    'setStandbyVhosts',
+    'rebalanceStandby',
+    'invalidateStandbyLag',
+    'beginSwitchover',
+    'advanceSwitchover',
+  ]),
+  stableFlag('warren_0.5.0', 'The changes of Warren 0.5.0 that every node must support; changelog.md lists them', [
+    'finishRestore',
+    'finishRebalance',
+    'reportLogLoss',
+    'restoreStream',
+    'moveReplica',
+  ]),
+  stableFlag('warren_0.6.0', 'The changes of Warren 0.6.0 that every node must support; changelog.md lists them', [
+    'reserveIndexes',
+    'yieldReplica',
+    'setDemotion',
+  ]),
+  stableFlag('warren_0.7.0', 'The changes of Warren 0.7.0 that every node must support; changelog.md lists them'),
+]
