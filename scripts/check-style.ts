@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { copyFieldReads } from './layers/copy-fields.ts'
+import { oldReleaseMentions } from './layers/old-releases.ts'
 import { packagesThatAre } from './layers/packages.ts'
 import { checkRules } from './rules/rule-labels.ts'
 
@@ -133,6 +134,7 @@ function checkSource(file: string): void {
   const tooNew = AFTER_NODE_20.allowedIn.test(file) ? undefined : AFTER_NODE_20.use.exec(text)?.[0]
   if (PRODUCT_SOURCE.test(file) && tooNew !== undefined)
     problems.push(`${file}: calls ${tooNew}, which an embedded broker lacks on Node.js 20`)
+  if (PRODUCT_SOURCE.test(file)) problems.push(...oldReleaseMentions(file, text))
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   const isCharged = PRODUCT_SOURCE.test(file) && CHARGED_PACKAGES.includes(file.split('/')[1] ?? '')
   if (isCharged) checkAllocations(file, text.match(ALLOCATION)?.length ?? 0)

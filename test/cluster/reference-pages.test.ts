@@ -3,8 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { flagsOfRelease } from '@warren/sim'
+import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '@warren/model'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
 import { dataMessage, StreamClient, sized, u8, u64 } from '@warren/testkit/streams'
 import { connect } from 'amqplib'
@@ -20,7 +19,7 @@ const FLAGS = `# Feature flags
 
 A feature flag keeps a feature disabled while a member of the cluster may run a version that lacks it. A new cluster enables every flag of its first node. After [an upgrade](upgrading.md), enable the new flags with \`ctl enable_feature_flag all\`. A flag cannot be disabled, and a version that lacks an enabled flag can neither join the cluster nor start.
 
-This list is generated from \`ctl list_feature_flags\`, which also shows the flags that every release has, and the RabbitMQ flags that Warren only reports as enabled.
+This list is generated from \`ctl list_feature_flags\`, which also shows the flags of earlier releases, and the RabbitMQ flags that Warren only reports as enabled. A node serves only when those of earlier releases are enabled.
 `
 
 let cluster: ProcessCluster
@@ -60,7 +59,7 @@ test('feature-flags.md lists the flags that an upgrade can add', async () => {
   const output = await cluster.node(1).mustCtl('list_feature_flags', 'name', 'desc', '--formatter', 'json')
   const own = JSON.parse(output).filter(({ name }) => FEATURE_FLAG_NAMES.includes(name))
   expect(own).toHaveLength(FEATURE_FLAG_NAMES.length)
-  const added = own.filter(({ name }) => !flagsOfRelease('0.1.0').includes(name))
+  const added = own.filter(({ name }) => !REQUIRED_FLAG_NAMES.includes(name))
   const rows = added.map(({ name, desc }) => [`\`${name}\``, desc]).sort()
   await expect(page(FLAGS, ['flag', 'feature'], rows)).toMatchFileSnapshot(pathOf('feature-flags'))
 })

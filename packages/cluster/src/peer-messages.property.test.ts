@@ -34,15 +34,23 @@ const DECODERS: readonly (readonly [name: string, decode: Decoder, valid: readon
     [{ kind: 'left' }, { kind: 'refused', refusal: { kind: 'notMember' } }, UNAVAILABLE],
   ],
   ['membership answer', membership.MEMBERSHIP.answer.decode, [{ kind: 'member', members: [PEER] }]],
-  ['position answer', partition.POSITION.answer.decode, [{ lineage: 1, isCutOff: true, term: 2, index: 3 }]],
-  ['side answer', partition.SIDE.answer.decode, [{ lineage: 1, connections: 2, nodes: 3, firstName: 'n@a' }]],
+  [
+    'position answer',
+    partition.POSITION.answer.decode,
+    [{ lineage: 1, isCutOff: true, term: 2, index: 3, voters: [] }],
+  ],
+  [
+    'side answer',
+    partition.SIDE.answer.decode,
+    [{ lineage: 1, connections: 2, nodes: 3, firstName: 'n@a', members: [], apartFrom: [] }],
+  ],
   ['yield question', partition.YIELD.question.decode, [{ to: 1 }]],
   ['yield answer', partition.YIELD.answer.decode, [{ isRefused: true }]],
-  ['rejoin question', partition.REJOIN.question.decode, [{ id: 'a' }]],
+  ['rejoin question', partition.REJOIN.question.decode, [{ id: 'a', lineage: 0 }]],
   [
     'rejoin answer',
     partition.REJOIN.answer.decode,
-    [{ kind: 'come', lineage: 1, members: [PEER] }, { kind: 'stranger' }, UNAVAILABLE],
+    [{ kind: 'come', lineage: 1, members: [PEER], lineages: [] }, { kind: 'stranger', lineages: [] }, UNAVAILABLE],
   ],
 ]
 

@@ -3,7 +3,7 @@ import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { MemoryDiskStore } from '../test-support/memory-disk-store.ts'
-import { peerOf, recordedLog } from '../test-support/scripted-node.ts'
+import { HEARTBEAT_SETTINGS, peerOf, recordedLog } from '../test-support/scripted-node.ts'
 import { foundedLog, SELF } from '../test-support/stored-log.ts'
 import { addVhost } from '../test-support/test-cluster.ts'
 import { BLANK_RECOVERY } from './interfaces/raft-store.ts'
@@ -66,6 +66,7 @@ function started(options = {}) {
       lineage: 0,
       reachableNodes: [],
       alarms: [],
+      ...HEARTBEAT_SETTINGS,
       ...fields,
     })
   const heartbeats = () =>
@@ -186,19 +187,6 @@ test('a forced start sends its new lineage to the peers at once, and makes no sn
   expect(service.status().lineage).not.toBe(0)
   expect(new Set(heartbeats().map(({ lineage }) => lineage))).toEqual(new Set([service.status().lineage]))
   expect(service.status().snapshotIndex).toBe(0)
-})
-
-test('replicas are considered for rebuilding only once the node is announced', () => {
-  const { time, log, call } = started({
-    recovery: foundedLog({ self: { ...SELF, featureFlags: [] } }),
-    rebuild: { afterMs: 0 },
-  })
-  time.advance(100)
-  expect(log.matching('replicas are not rebuilt')).toEqual([])
-
-  call('announce')
-  time.advance(100)
-  expect(log.matching('replicas are not rebuilt')).toHaveLength(1)
 })
 
 test('a node that reaches none of the other voters reports its isolation', () => {

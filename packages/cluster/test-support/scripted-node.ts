@@ -12,6 +12,7 @@ import type { MetadataReplica } from '../src/consensus/metadata-replica.ts'
 import { makeClusterHost } from '../src/host/cluster-host.ts'
 import type { PeerVitals } from '../src/interfaces/control.ts'
 import type { ProposeDone, RequestHandler } from '../src/interfaces/metadata-access.ts'
+import { DEFAULT_CLUSTER_SETTINGS } from '../src/interfaces/metadata-access.ts'
 import type { PeerWatch } from '../src/peers/peer-watch.ts'
 import { PromotionCount } from '../src/peers/promotion-count.ts'
 import { encodeJson, type RequestType } from '../src/protocol/request-type.ts'
@@ -299,4 +300,16 @@ function update(records: Record<string, object>, changes: RecordChanges, default
     if (fields === null) delete records[id]
     else records[id] = { ...peerOf(id), ...defaults, ...records[id], ...fields }
   }
+}
+
+/** The fields of a heartbeat from a peer with the default settings. */
+export const HEARTBEAT_SETTINGS = {
+  settings: {
+    configuredMs: DEFAULT_CLUSTER_SETTINGS.heartbeatMs,
+    intervalMs: DEFAULT_CLUSTER_SETTINGS.heartbeatMs,
+    leasesLeftMs: 0,
+    startsLineages: false,
+    peerStartsLineages: false,
+  },
+  clock: { wallMs: 0, nowMs: 0 },
 }

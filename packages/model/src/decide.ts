@@ -151,9 +151,9 @@ const DECIDERS: Deciders = {
 }
 
 export function decide(state: MetadataState, command: Command): Decision {
-  const refusal = !followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')
-    ? partitionRefusal(state, command)
-    : undefined
+  const refusal = followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')
+    ? undefined
+    : partitionRefusal(state, command)
   if (refusal !== undefined) return refuse(refusal)
   // The entry for this kind.
   const decideKind = DECIDERS[command.kind] as (state: MetadataState, command: Command) => Decision

@@ -11,7 +11,6 @@ export {
   defaultPrioritiesOf,
   hasPriorities,
   quorumPrioritiesOf,
-  withCopiedPriorities,
 } from './arguments/quorum-defaults.ts'
 export { ALL_SETTINGS, CONSUMER_TIMEOUT, QUEUE_ARGUMENTS, REMOVING_POLICY_KEYS } from './arguments/setting-table.ts'
 export { isApplied, type MissingFeature, type Setting } from './arguments/settings/setting.ts'
@@ -31,7 +30,6 @@ export * from './dry-run/previews.ts'
 export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
-export * from './formats/old-capabilities.ts'
 export { followsOldRule } from './formats/old-rules.ts'
 export { commonEpoch, commonIndexEnd } from './history/common-epoch.ts'
 export {

@@ -129,7 +129,7 @@ export class Metadata {
     const decision = decide(state, proposal.command)
     if (!decision.ok) return { outcome: decision, events: NO_EVENTS, duplicate: false }
     if (decision.kind === 'keep') return { outcome: ok(decision.value), events: NO_EVENTS, duplicate: false }
-    const countMax = !followsOldRule(state.featureFlags, 'limitsAreInexact') ? proposal.countMax : undefined
+    const countMax = followsOldRule(state.featureFlags, 'limitsAreInexact') ? undefined : proposal.countMax
     const refusal = countMax === undefined ? undefined : countLimitRefusal(state, proposal.command, countMax)
     if (refusal !== undefined) return { outcome: fail(refusal), events: NO_EVENTS, duplicate: false }
     const change = new Change(state, index)

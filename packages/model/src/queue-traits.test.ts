@@ -9,7 +9,6 @@ import { MQTT_NODE_PREFIX } from './routing/mqtt/subscription-bindings.ts'
 import { MQTT_RETAINED_QUEUE } from './schema/names.ts'
 
 const TRAITS = { acceptsTombstones, ignoresDeduplicationHeader, servesCleanSessions, servesPersistentSession }
-const UPGRADED = { featureFlags: new Set(['mqtt_exact_routing']) }
 
 describe.each([
   ['orders', []],
@@ -19,10 +18,6 @@ describe.each([
   [MQTT_RETAINED_QUEUE, ['acceptsTombstones', 'ignoresDeduplicationHeader']],
 ])('the queue %s', (name, expected) => {
   test('has only its own traits', () => {
-    expect(Object.keys(TRAITS).filter((trait) => TRAITS[trait]({ name }, UPGRADED))).toEqual(expected)
-  })
-
-  test('uses the deduplication header until the feature flag is enabled', () => {
-    expect(ignoresDeduplicationHeader({ name }, { featureFlags: new Set() })).toBe(false)
+    expect(Object.keys(TRAITS).filter((trait) => TRAITS[trait]({ name }))).toEqual(expected)
   })
 })

@@ -3,11 +3,9 @@
  * decides which queues have it. The traits follow from the replicated record, so they are the same on every node,
  * whichever protocols that node serves.
  */
-import type { Metadata } from './metadata.ts'
 import { isMqttSubscriberQueue, MQTT_NODE_PREFIX, MQTT_SESSION_PREFIX } from './routing/mqtt/subscription-bindings.ts'
 import { isMqttQueue, MQTT_RETAINED_QUEUE } from './schema/names.ts'
 import type { QueueRecord } from './schema/record.ts'
-import { hasCapability } from './upgrades/capabilities.ts'
 
 /** The queue serves only sessions that end with its node, so its messages are not needed once that node is gone. */
 export function servesCleanSessions({ name }: QueueRecord): boolean {
@@ -24,11 +22,7 @@ export function acceptsTombstones({ name }: QueueRecord): boolean {
   return name === MQTT_RETAINED_QUEUE
 }
 
-/**
- * The queue deduplicates only by `PublishId`, so a client's deduplication header must not discard a message. Until the
- * feature flag is enabled, the ids of QoS 2 messages are themselves sent in that header.
- */
-export function ignoresDeduplicationHeader(queue: QueueRecord, metadata: Pick<Metadata, 'featureFlags'>): boolean {
-  const isOfMqtt = isMqttQueue(queue.name) || isMqttSubscriberQueue(queue)
-  return isOfMqtt && hasCapability(metadata.featureFlags, 'routesMqttExactly')
+/** The queue deduplicates only by `PublishId`, so a client's deduplication header must not discard a message. */
+export function ignoresDeduplicationHeader(queue: QueueRecord): boolean {
+  return isMqttQueue(queue.name) || isMqttSubscriberQueue(queue)
 }

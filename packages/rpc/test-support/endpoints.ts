@@ -171,7 +171,13 @@ export function heartbeat(sequence: number): ControlMessage {
     name: 'rabbit@a' as NodeName,
     host: 'a',
     clusterPort: 1,
-    settings: { configuredMs: 1000, intervalMs: 1000, leasesLeftMs: 0, startsLineages: false, peerStartsLineages: false },
+    settings: {
+      configuredMs: 1000,
+      intervalMs: 1000,
+      leasesLeftMs: 0,
+      startsLineages: false,
+      peerStartsLineages: false,
+    },
     clock: { wallMs: 0, nowMs: 0 },
     ...VITALS,
   }

@@ -258,7 +258,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/matches-policies-differently-from-older-members',
     file: 'packages/model/src/policies/policy-table.ts',
-    original: "!hasCapability(this.#featureFlags, 'matchesLikeRabbitmq4')",
+    original: 'wasExcludedByKey(this.#featureFlags, this.record, subject)',
     faulty: 'false',
     test: 'packages/model/src/apply/policy.test.ts',
   },
@@ -327,9 +327,16 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/sim/src/disk/unstored-queue.test.ts',
   },
   {
+    name: 'cluster/serves-before-the-required-flags',
+    file: 'packages/cluster/src/membership/start-up.ts',
+    original: 'if (this.#requiredFlags.ensureEnabled())',
+    faulty: 'if (true)',
+    test: 'packages/cluster/src/membership/required-flags.test.ts',
+  },
+  {
     name: 'cluster/limit-without-its-flag',
     file: 'packages/model/src/metadata.ts',
-    original: "hasCapability(state.featureFlags, 'limitsExactly') ? proposal.countMax : undefined",
+    original: "followsOldRule(state.featureFlags, 'limitsAreInexact') ? undefined : proposal.countMax",
     faulty: 'proposal.countMax',
     test: 'packages/model/src/state/count-limit.test.ts',
   },
@@ -397,8 +404,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   ...['forget-running', 'away-voters'].map((file) => ({
     name: `cluster/removal-drops-a-starting-voter/${file}`,
     file: 'packages/cluster/src/membership/membership-coordinator.ts',
-    original: "this.#host.staysWithout(id))) return 'again'",
-    faulty: `this.#host.staysWithout(id))) {
+    original: "id, votes)) return 'again'",
+    faulty: `id, votes)) {
       this.#host.changeVoters({ kind: 'makeLearner', peer: votersToDropBeforeStop(node.configuration, id, this.#host.runs)[0] })
       return 'again'
     }`,

@@ -39,7 +39,7 @@ function started(ids, changes = {}) {
     random: { below: () => 0 },
     log: SILENT_LOG,
     settings: DEFAULT_CLUSTER_SETTINGS,
-    leases: { leaseMs: () => 1000, configuredLeaseMs: 1000, inheritedLeaseMs: 1000 },
+    leases: { leaseMs: 1000, inheritedLeaseMs: 1000 },
     lineage: 0,
     fullDisk() {},
     leaderChanged() {},

@@ -2,7 +2,7 @@ import { SeededRandom } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
 import { expect, test } from 'vitest'
 import { peerOf } from '../../test-support/scripted-node.ts'
-import { entryOf, foundedLog, SELF, snapshotOf } from '../../test-support/stored-log.ts'
+import { entryOf, foundedLog, snapshotOf } from '../../test-support/stored-log.ts'
 import { addVhost } from '../../test-support/test-cluster.ts'
 import { endOfHistory, isBlank, newContactsOf, raftNodeOf, whyNotForced } from './recovered-node.ts'
 
@@ -33,7 +33,6 @@ test('a start can be forced from a snapshot alone', () => {
 
 test.each([
   ['no metadata', 'a', false, {}],
-  ['feature flag', 'a', true, { self: { ...SELF, featureFlags: [] } }],
   [
     'standby member',
     's',

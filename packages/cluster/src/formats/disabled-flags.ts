@@ -3,9 +3,11 @@
  * only entries that the cluster's former release can read, because a member may still return to that release.
  */
 import { type Command, followsOldRule, type Metadata } from '@warren/model'
-import type { ClusterHost } from '../host/cluster-host.ts'
+import type { RaftNode } from '@warren/raft'
+import type { LocalMember } from '../interfaces/metadata-access.ts'
 
 type Declaration = Extract<Command, { kind: 'nodeDown' | 'nodeUnreachable' }>
+type Leader = { readonly metadata: Metadata; readonly node: RaftNode; readonly self: LocalMember }
 
 /** Before 0.4.0 an unreachable node was down at once, and before 0.6.0 each member went down separately. */
 export function asReadableDeclaration({ featureFlags }: Metadata, command: Declaration): Command {
@@ -29,7 +31,7 @@ export function mayReplaceMembers({ featureFlags }: Metadata): boolean {
  * Whether the leader must wait before it declares members down. A restarted leader has applied the last entries before an
  * outage only with an entry of its own term, and one of them may enable the flag that OUTAGE-1 needs.
  */
-export function mayLackFlagAfterOutage({ metadata, node, self }: ClusterHost): boolean {
+export function mayLackFlagAfterOutage({ metadata, node, self }: Leader): boolean {
   const own = metadata.member(self.id)
   const hasRestarted = own?.running === true && own.incarnation < self.incarnation
   if (!hasRestarted || !followsOldRule(metadata.featureFlags, 'logsAreNotCompared')) return false

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { DOWN, FULL, NO_FLAGS, ScriptedNode, voters } from '../../test-support/scripted-node.ts'
-import { fullDisk, isWithheld } from './full-disk.ts'
+import { DOWN, FULL, ScriptedNode, voters } from '../../test-support/scripted-node.ts'
+import { fullDisk } from './full-disk.ts'
 
 test.each([
   ['a', true, true],
@@ -29,16 +29,9 @@ test('the peers learn at once that the node follows another lineage', () => {
   expect(watch.beat).toHaveBeenCalled()
 })
 
-test.each([
-  ['a voter that the majority needs', 'rabbit@c', { peers: { b: DOWN } }],
-  ['a ram node among older versions', undefined, { ...NO_FLAGS, members: { c: { role: 'ram' } } }],
-])('the full disk of %s is reported as %s', (_, name, change) => {
-  expect(fullDisk(new ScriptedNode({ peers: { c: FULL } }, change).host)).toBe(name)
-})
-
-test.each([
-  [{ kind: 'installSnapshotReply', installed: true }, true],
-  [{ kind: 'appendEntriesReply', accepted: false }, false],
-])('with unstored entries, %j is withheld from an older version: %s', (message, expected) => {
-  expect(isWithheld(new ScriptedNode(NO_FLAGS, { raft: { isWriteBehind: true } }).host, message)).toBe(expected)
-})
+test.each([['a voter that the majority needs', 'rabbit@c', { peers: { b: DOWN } }]])(
+  'the full disk of %s is reported as %s',
+  (_, name, change) => {
+    expect(fullDisk(new ScriptedNode({ peers: { c: FULL } }, change).host)).toBe(name)
+  },
+)

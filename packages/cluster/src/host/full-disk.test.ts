@@ -1,5 +1,5 @@
 import type { Command } from '@warren/model'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
 const PROPAGATION_MS = 5_000
@@ -97,13 +97,6 @@ test('without a majority that has disk space, only deletions are accepted', () =
   expect(a.commit(addVhost('after')).ok).toBe(true)
 })
 
-test('one full disk refuses declarations while older versions may be members', () => {
-  const { cluster, nodes } = threeNodes({ featureFlags: [] })
-  nodes[1].alarms = ['diskFull']
-  cluster.run(PROPAGATION_MS)
-  expect(nodes[0].commit(addVhost('during'))).toMatchObject({ error: { kind: 'diskFull' } })
-})
-
 test('the disk of an unreachable node is no obstacle', () => {
   const { cluster, nodes } = threeNodes()
   const [a, b] = nodes
@@ -133,16 +126,6 @@ test('a node catches up after its restart has brought back entries that were rep
   a.crash()
   a.start()
   expect(vhostsOf(a)).toEqual(['committed'])
-})
-
-test('a node acknowledges no unstored entry while its leader may be of an older version', () => {
-  const { cluster, nodes } = threeNodes({ featureFlags: [] })
-  const [a, b] = nodes
-  const send = vi.spyOn(b.lanes, 'send')
-  b.disk.fill()
-  expect(a.commit(addVhost('unstored')).ok).toBe(true)
-  cluster.run(PROPAGATION_MS)
-  expect(send.mock.calls.filter(([, { message }]) => message?.accepted)).toEqual([])
 })
 
 test('a leader with a full disk stays if its successor would need its vote', () => {

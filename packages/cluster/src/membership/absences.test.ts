@@ -1,4 +1,4 @@
-import { FEATURE_FLAG_NAMES, WARREN_0_4 } from '@warren/model'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { Absences } from './absences.ts'
@@ -69,7 +69,7 @@ test('an absence ends as soon as the process is known to have exited', () => {
 })
 
 test('without the feature flag an unreachable node cannot return', () => {
-  const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_4.name)
+  const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.4.0')
   const { cluster, absent, record } = withAbsentNode(['a', 'b', 'c'], { featureFlags })
   expect(record()?.mayReturn).toBe(false)
   cluster.network.heal()

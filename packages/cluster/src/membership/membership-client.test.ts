@@ -1,7 +1,7 @@
 import { fail } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { peerOf, ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
-import { JOIN, JOIN_SITE, LEAVE, MEMBERSHIP } from '../protocol/membership-messages.ts'
+import { JOIN, LEAVE, MEMBERSHIP } from '../protocol/membership-messages.ts'
 import { askMembers, forgetMember, joinCluster, leaveCluster } from './membership-client.ts'
 
 const MALFORMED = { kind: 'nonsense' }
@@ -15,16 +15,11 @@ function requesting(request, site) {
   return { node, results }
 }
 
-test.each([
-  ['west', 'refused', 'nobody here answers cluster.joinSite', 'joinRefused'],
-  ['west', 'refused', 'malformed', 'refused'],
-  ['west', 'timeout', undefined, 'timeout'],
-  ['default', 'refused', 'nobody here answers cluster.join', 'refused'],
-])('a join in the site %s with the error %s (%s) fails as %s', (site, kind, text, expected) => {
-  const { node, results } = requesting(joinCluster, site)
-  node.respond(site === 'default' ? JOIN : JOIN_SITE, fail({ kind, text }))
+test.each(['refused', 'timeout'])('a join fails with the error %s of its request', (kind) => {
+  const { node, results } = requesting(joinCluster, 'west')
+  node.respond(JOIN, fail({ kind, text: 'why' }))
 
-  expect(results).toMatchObject([fail({ kind: expected })])
+  expect(results).toMatchObject([fail({ kind })])
 })
 
 test.each([

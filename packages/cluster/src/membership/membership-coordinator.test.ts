@@ -12,7 +12,7 @@ import {
   UNAVAILABLE,
   voters,
 } from '../../test-support/scripted-node.ts'
-import { JOIN, JOIN_SITE, LEAVE, MEMBERSHIP, STOPPING } from '../protocol/membership-messages.ts'
+import { JOIN, LEAVE, MEMBERSHIP, STOPPING } from '../protocol/membership-messages.ts'
 import { REJOIN } from '../protocol/partition-messages.ts'
 import { MembershipCoordinator } from './membership-coordinator.ts'
 
@@ -42,9 +42,8 @@ test.each([
 })
 
 test.each([
-  ['a refused join of a site as a refusal', JOIN_SITE, 'refused', { error: 'why' }],
-  ['a timeout as temporary', JOIN_SITE, 'timeout', { kind: 'unavailable', text: 'why' }],
-  ['any other refusal as temporary', JOIN, 'refused', { kind: 'unavailable', text: 'why' }],
+  ['a timeout as temporary', { ...JOIN, name: 'cluster.joinSite' }, 'timeout', { kind: 'unavailable', text: 'why' }],
+  ['a refusal as temporary', JOIN, 'refused', { kind: 'unavailable', text: 'why' }],
 ])('a follower relays %s', (_, type, kind, response) => {
   const { node } = coordinating(FOLLOWER)
   const responses = node.receive(type, JOINER)
@@ -127,7 +126,7 @@ test.each([
   ['rejoining', 'come', REJOIN],
 ])('a %s voter gets the answer %s only when it is a learner in the committed configuration', (_, kind, type) => {
   const { node, tick } = coordinating(voters('ac'), BUSY)
-  const responses = node.receive(type, { id: 'c', incarnation: 1 })
+  const responses = node.receive(type, { id: 'c', incarnation: 1, lineage: 0 })
   node.facts.acceptsChanges = true
   tick()
   expect(node.voterChanges).toEqual([{ kind: 'makeLearner', peer: 'c' }])
@@ -150,14 +149,14 @@ describe('a rejoining learner', () => {
     ['is yielding', { facts: { isYielding: true } }, [{ kind: 'unavailable' }]],
     ['has not applied its lineage', { metadata: { lineage: 0 } }, []],
   ])('is not admitted by a side that %s', (_, change, expected) => {
-    expect(coordinating(AUTOHEAL, change).node.receive(REJOIN, { id: 'c' })).toMatchObject(expected)
+    expect(coordinating(AUTOHEAL, change).node.receive(REJOIN, { lineage: 0, id: 'c' })).toMatchObject(expected)
   })
 
   test.each([{ lineage: 3 }, { lineage: 0, isRunning: true }])(
     'with %j waits for the record of the partition (SPLIT-2)',
     (question) => {
       const { node, tick } = coordinating(AUTOHEAL)
-      const responses = node.receive(REJOIN, { id: 'c', ...question })
+      const responses = node.receive(REJOIN, { lineage: 0, id: 'c', ...question })
       tick()
       expect(node.commands).toMatchObject([{ kind: 'setParameter', name: 'c' }])
       expect(responses).toEqual([])
@@ -179,7 +178,7 @@ describe('a rejoining learner', () => {
 
   test.each([
     [3, ['c', 'd']],
-    [undefined, ['c']],
+    [0, ['c']],
   ])('from the lineage %s ends the absences of %j first', (lineage, ids) => {
     const { node } = coordinating(voters('ab', 'cde'), {
       members: { c: ABSENT, d: ABSENT, e: ABSENT },
@@ -197,7 +196,7 @@ describe('a rejoining learner', () => {
     })
     const position = { incarnation: 1, commitIndex: 3, voters: ['a', 'c'] }
 
-    expect(node.receive(REJOIN, { id: 'c', position })).toMatchObject([{ keepsLog: true }])
+    expect(node.receive(REJOIN, { lineage: 0, id: 'c', position })).toMatchObject([{ keepsLog: true }])
     expect(node.commands).toEqual([])
   })
 })

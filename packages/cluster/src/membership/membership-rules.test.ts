@@ -1,5 +1,5 @@
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
-import { type MemberRecord, WARREN_0_5 } from '@warren/model'
+import type { MemberRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import { addStandby, clusterAfter, wren } from '../../../model/src/builders.arbitrary.ts'
 import { allFlagsExcept, declareQueue, nodeDown } from '../../../model/src/metadata.arbitrary.ts'
@@ -97,5 +97,7 @@ test('a node cannot leave if that would delete the last copy of a queue (RESORT-
 
   replica.do(nodeDown(lost, 1))
   expect(lastCopyText(replica.metadata, wren)).toContain('last copy')
-  expect(lastCopyText(clusterAfter(commands, allFlagsExcept(WARREN_0_5)).metadata, lost)).toContain('feature flag')
+  expect(lastCopyText(clusterAfter(commands, allFlagsExcept({ name: 'warren_0.5.0' })).metadata, lost)).toContain(
+    'finish the upgrade',
+  )
 })

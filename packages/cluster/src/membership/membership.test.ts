@@ -375,7 +375,7 @@ test('who has joined one side of a partition is not taken for thrown out by the 
   askMembers({ lanes: cluster.network.open(c.self, c.port), id: c.id, seed: b.peer }, (members) => {
     answers.push(members.ok ? 'member' : members.error.kind)
   })
-  a.service.request(b.id, REJOIN.name, encodeJson({ id: c.id }), (response) => {
+  a.service.request(b.id, REJOIN.name, encodeJson({ id: c.id, lineage: 0 }), (response) => {
     const answer = response.ok ? REJOIN.answer.decode(response.value) : undefined
     answers.push(answer?.ok === true ? answer.value.kind : undefined)
   })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { NO_FLAGS, ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
+import { ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
 import { OwnLabels } from './own-labels.ts'
 
 function publishedTwice(...changes) {
@@ -22,7 +22,6 @@ test.each([{ zone: 'z' }, { machine: 'm' }])('the label %j is proposed once, and
 test.each([
   ['they are unchanged', { members: { a: { zone: 'z' } } }, 0],
   ['the node is no member', { members: { a: null } }, 0],
-  ['their feature flag is disabled', NO_FLAGS, 1],
 ])('labels are not proposed if %s', (_, change, warnings) => {
   const { node } = publishedTwice({ self: { zone: 'z' } }, change)
 
@@ -30,11 +29,10 @@ test.each([
   expect(node.log.lines).toHaveLength(warnings)
 })
 
-test('tags are proposed only once their feature flag is enabled, and are removed with their configuration', () => {
+test('tags are proposed when they are configured, and are removed with their configuration', () => {
   const tags = [{ name: 'rack', value: '1' }]
   const command = { kind: 'setFailureDomain', node: 'a' }
   expect(publishedTwice({ self: { tags } }).node.commands).toEqual([{ ...command, tags }])
-  expect(publishedTwice({ self: { tags } }, NO_FLAGS).node.commands).toEqual([])
   expect(publishedTwice({ self: { tags }, members: { a: { tags } } }).node.commands).toEqual([])
   expect(publishedTwice({ self: { tags: [] }, members: { a: { tags } } }).node.commands).toEqual([command])
 })

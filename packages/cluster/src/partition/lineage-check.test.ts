@@ -26,7 +26,7 @@ test('a member that has exited cannot have started a lineage', () => {
 test('waiting callers share a failure, and a later caller asks again', () => {
   const { node, results, confirm } = checking()
   confirm()
-  node.answer(POSITION, { lineage: 6, isCutOff: false, term: 2, index: 10 })
+  node.answer(POSITION, { lineage: 6, isCutOff: false, term: 2, index: 10, voters: [] })
   expect(results).toEqual([false, false])
   expect(node.asked(POSITION)).toEqual([])
 

@@ -1,5 +1,5 @@
 import { type NodeId, SILENT_LOG, type VhostName } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, MERGED_DEFINITIONS } from '@warren/model'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { encodeLostDefinitions, mergeLostDefinitions } from './lost-definitions.ts'
@@ -73,7 +73,7 @@ test('a node that joined the losing side is taken in by the winner', () => {
 })
 
 test('a cluster that has older members goes on as before', () => {
-  const { cluster, nodes } = parted(FEATURE_FLAG_NAMES.filter((name) => name !== MERGED_DEFINITIONS.name))
+  const { cluster, nodes } = parted(FEATURE_FLAG_NAMES.filter((name) => name !== 'merged_definitions'))
   const [a, b] = nodes
   expect(a.commit(addVhost('on a')).ok).toBe(true)
   cluster.network.heal()

@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { encodeProposal, MERGED_DEFINITIONS } from '@warren/model'
+import { encodeProposal } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { CHANGED, ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
 import { addVhost } from '../../test-support/test-cluster.ts'
@@ -93,15 +93,11 @@ test.each([
   expect(log.lines).toHaveLength(warnings)
 })
 
-test.each([
-  ['the quorum is lost', UNAVAILABLE, 'unavailable', 0],
-  ['merging is not enabled', fail({ kind: 'featureFlagDisabled', flag: MERGED_DEFINITIONS.name }), 'merged', 1],
-])('a large merge proposes no further changes once %s', (_, outcome, kind, warnings) => {
-  const { settle, results, log } = merging({ proposed: Array(1000).fill(VHOST) })
+test('a large merge proposes no further changes once the quorum is lost', () => {
+  const { settle, results } = merging({ proposed: Array(1000).fill(VHOST) })
 
-  expect(settle(outcome).length).toBeLessThan(1000)
-  expect(results).toMatchObject([{ kind }])
-  expect(log.matching('feature flag')).toHaveLength(warnings)
+  expect(settle(UNAVAILABLE).length).toBeLessThan(1000)
+  expect(results).toMatchObject([{ kind: 'unavailable' }])
 })
 
 test('an aborted start proposes nothing', () => {

@@ -13,7 +13,7 @@ import { MEMBERSHIP } from '../protocol/membership-messages.ts'
 import { REJOIN, SIDE, YIELD } from '../protocol/partition-messages.ts'
 import { PartitionMerge } from './partition-merge.ts'
 
-const THEIRS = { lineage: 3, leader: 'c', connections: 0, nodes: 1, firstName: 'rabbit@c', members: [] }
+const THEIRS = { lineage: 3, leader: 'c', connections: 0, nodes: 1, firstName: 'rabbit@c', members: [], apartFrom: [] }
 const STRONGER = { ...THEIRS, connections: 9 }
 const COME = { kind: 'come', lineage: 3, members: [peerOf('a'), peerOf('c')], lineages: [{ lineage: 3, since: 4 }] }
 const HIGHER = { peers: { c: { lineage: 7 } } }
@@ -111,9 +111,7 @@ describe('the comparison of two sides', () => {
   test.each([
     ['a weaker side', THEIRS, 'c', 5],
     ['a stronger side', STRONGER, 'b', 3],
-    ['a weaker side of an older version', { ...THEIRS, members: undefined }, 'c', 5],
     ['a weaker side in a higher lineage', { ...THEIRS, lineage: 7 }, 'c', 5],
-    ['an older version in a higher lineage', { ...THEIRS, lineage: 7, members: undefined }, 'b', 7],
   ])('with %s notifies the loser', (_, theirs, to, winner) => {
     const { node, tick } = split()
     tick()
@@ -220,7 +218,12 @@ describe('a request to yield', () => {
   })
 
   test.each([
-    ['was removed is refused, and logged once', { ...THEIRS, members: [{ id: 'c' }] }, { isRefused: true }, 1],
+    [
+      'was removed is refused, and logged once',
+      { ...THEIRS, members: [{ id: 'c', running: true }] },
+      { isRefused: true },
+      1,
+    ],
     [
       'joined the other side is accepted',
       { ...THEIRS, members: [{ id: 'c', joined: { lineage: 3, index: 6 } }] },
@@ -295,7 +298,7 @@ describe('a node without a leader', () => {
 
   test.each([
     ['joins a side of new nodes', THEIRS, {}, ['c']],
-    ['does not join a removed side', { ...THEIRS, members: [{ id: 'c' }] }, {}, []],
+    ['does not join a removed side', { ...THEIRS, members: [{ id: 'c', running: true }] }, {}, []],
     ['stays if it is elected meanwhile', THEIRS, { raft: { leader: 'a' } }, []],
   ])('%s', (_, side, meanwhile, asked) => {
     const { node, tick } = split(MINORITY, { members: { c: null } })
@@ -317,8 +320,8 @@ describe('a node without a leader', () => {
   })
 
   test.each([
-    ['is expelled by a member', {}, { kind: 'stranger' }, 1, 0],
-    ['is not expelled by a non-member', null, { kind: 'stranger' }, 0, 0],
+    ['is expelled by a member', {}, { kind: 'stranger', lineages: [] }, 1, 0],
+    ['is not expelled by a non-member', null, { kind: 'stranger', lineages: [] }, 0, 0],
     ['is admitted by a non-member', null, COME, 0, 1],
   ])('%s', (_, c, answer, expelled, superseded) => {
     const { node, events, tick } = split(MINORITY)

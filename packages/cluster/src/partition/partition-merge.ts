@@ -28,8 +28,8 @@ import { JOIN, type JoinQuestion, MEMBERSHIP, type MembershipQuestion } from '..
 import {
   REJOIN,
   REJOIN_TIMEOUT_MS,
-  type RejoinVerdict,
   type RejoinQuestion,
+  type RejoinVerdict,
   SIDE,
   type SideAnswer,
   type Superseded,

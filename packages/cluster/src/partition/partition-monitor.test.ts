@@ -104,7 +104,7 @@ test('no lineage is started while a standby member votes (VOTES-2)', () => {
 })
 
 describe('the advice on a lost quorum', () => {
-  const EQUAL = { lineage: 5, isCutOff: true, term: 2, index: 10 }
+  const EQUAL = { lineage: 5, isCutOff: true, term: 2, index: 10, voters: ['a', 'b', 'c', 'd'] }
   const TWO_OF_FOUR = [LEADERLESS, voters('abcd'), { peers: { c: DOWN } }]
   const OTHER_VERSION = { isOfOtherVersion: true }
 

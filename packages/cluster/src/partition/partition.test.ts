@@ -293,17 +293,6 @@ test('a forced start of a node that holds nothing waits like any other', () => {
   expect(c.service.current.member(a.id)).toBeDefined()
 })
 
-test('where a member may be older than forced histories, nobody goes on alone', () => {
-  const cluster = new TestCluster({ featureFlags: ['cluster_member_rename'] })
-  const [a, b] = cluster.running('a', 'b') as unknown as Nodes
-  b.crash()
-  const outcome = a.propose(addVhost('alone'))
-  cluster.until(() => outcome() !== undefined, 'it is refused')
-  cluster.run(10_000)
-  expect(outcome()).toMatchObject({ ok: false, error: { kind: 'unavailable' } })
-  expect(a.service.status().lineage).toBe(0)
-})
-
 /** Two nodes apart, each with a history of its own; `a` is the one to compare them, for its number is the higher one. */
 function twoSides(firstSeed = 1): { cluster: TestCluster; a: TestNode; b: TestNode } {
   for (let seed = firstSeed; ; seed += 1) {

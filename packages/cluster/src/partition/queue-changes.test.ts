@@ -1,6 +1,6 @@
 // Queues that are changed in place on the side of a partition that loses.
 import type { QueueName, VhostName } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, PORTABLE_QUEUE_CHANGES, type QueueRecord } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, type QueueRecord } from '@warren/model'
 import { beforeEach, expect, test } from 'vitest'
 import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
@@ -143,9 +143,8 @@ test("the winner's deletion stands", () => {
 })
 
 test('a change that cannot be merged is refused until the partition has ended', () => {
-  part(FEATURE_FLAG_NAMES.filter((flag) => flag !== PORTABLE_QUEUE_CHANGES.name))
+  part()
   const commands = [
-    changing('orders', 'second'),
     { kind: 'removeReplica', uid: queue('orders')?.uid, node: winner.id } as Command,
     { kind: 'enableFeatureFlag', name: 'policies' } as const,
   ]

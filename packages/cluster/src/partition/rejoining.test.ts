@@ -67,7 +67,6 @@ test.each([
 
 test.each([
   ['admits it', COME, {}],
-  ['runs an older version', { ...COME, lineages: undefined }, { members: { c: null } }],
   ['has never known it', NOT_LISTED, NEW_MEMBER],
 ])('a node with forgotten changes stays apart from a side that %s (MERGE-1)', (_, answer, change) => {
   const { node, merge } = rejoining(FORGOTTEN, change)

@@ -3,7 +3,7 @@ import { LEADERLESS, ScriptedNode } from '../../test-support/scripted-node.ts'
 import { POSITION } from '../protocol/partition-messages.ts'
 import { SideElection } from './side-election.ts'
 
-const EQUAL = { lineage: 5, isCutOff: true, term: 2, index: 10 }
+const EQUAL = { lineage: 5, isCutOff: true, term: 2, index: 10, voters: [] }
 
 function electing(...changes) {
   const node = new ScriptedNode(LEADERLESS, ...changes)

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { ScriptedNode, STANDBY } from '../../test-support/scripted-node.ts'
-import { isRemovedSide, peersInOtherLineages, wouldLoseChanges } from './side-rules.ts'
+import { isRemovedSide, peersInOtherLineages } from './side-rules.ts'
 
 test.each([
   ['a member', false, { id: 'b' }],
@@ -9,19 +9,6 @@ test.each([
 ])('a side that lists %s counts as removed: %s', (_, expected, member) => {
   expect(isRemovedSide(new ScriptedNode().host, { members: [member] })).toBe(expected)
 })
-
-test.each([
-  ['come', 3, false],
-  ['come', 4, true],
-  ['stranger', 4, false],
-])(
-  'the answer %s of an older version, with changes forgotten up to %i, loses changes: %s',
-  (kind, forgottenUpTo, expected) => {
-    const { host } = new ScriptedNode({ metadata: { forgottenUpTo } })
-
-    expect(wouldLoseChanges(host, { kind, members: [] })).toBe(expected)
-  },
-)
 
 test.each([
   ['a starting primary node', 1, {}, { isRunning: false }],

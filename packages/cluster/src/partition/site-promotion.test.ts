@@ -6,7 +6,7 @@ import { POSITION } from '../protocol/partition-messages.ts'
 import { PROMOTE, SITE_VIEW } from '../protocol/promotion-messages.ts'
 import { SitePromotion } from './site-promotion.ts'
 
-const OWN = { lineage: 5, isCutOff: false, term: 2, index: 10 }
+const OWN = { lineage: 5, isCutOff: false, term: 2, index: 10, voters: [] }
 const VIEW = { site: 'west', name: 'rabbit@b', standing: 'standby', promotions: 0, position: OWN, answering: [] }
 const LONGER = { ...VIEW, position: { ...OWN, index: 11 } }
 const FORCED = { isForced: true, isDryRun: false }

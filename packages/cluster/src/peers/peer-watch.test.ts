@@ -1,6 +1,6 @@
 import { fail } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
-import { peerOf, ScriptedNode } from '../../test-support/scripted-node.ts'
+import { HEARTBEAT_SETTINGS, peerOf, ScriptedNode } from '../../test-support/scripted-node.ts'
 import { YIELD } from '../protocol/partition-messages.ts'
 import { PeerWatch } from './peer-watch.ts'
 
@@ -31,7 +31,14 @@ function watching(overrides = {}) {
     ...overrides,
   })
   const heartbeat = (id, fields) =>
-    lanes.listener.onMessage(id, { kind: 'heartbeat', ...peerOf(id), ...vitals, incarnation: 1, ...fields })
+    lanes.listener.onMessage(id, {
+      kind: 'heartbeat',
+      ...peerOf(id),
+      ...vitals,
+      ...HEARTBEAT_SETTINGS,
+      incarnation: 1,
+      ...fields,
+    })
   watch.start()
   lanes.listener.onConnected('b')
   heartbeat('b')

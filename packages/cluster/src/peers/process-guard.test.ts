@@ -92,15 +92,6 @@ test.each([
   expect(guard.duplicates()).toHaveLength(reports)
 })
 
-test('the processes of an older release are told apart by name and incarnation', () => {
-  const first = { id: 'b', name: 'rabbit@b', incarnation: 1 }
-  const next = { ...first, incarnation: 2 }
-  const { admit } = open({ first })
-  expect(admit({ ...first, name: 'rabbit@staging' }, answered(first))).toBe('copy')
-  expect(admit(next, answered(first))).toBe('wait')
-  expect(admit(next, answered(next))).toBe('accept')
-})
-
 test('a refusal is reported with both addresses for an hour, unless the caller had already exited', () => {
   const { guard, admit, time } = open()
   const copy = { ...SECOND, name: 'rabbit@staging' }

@@ -5,14 +5,14 @@ import { JOIN, MEMBERSHIP, STOPPING } from './membership-messages.ts'
 import { REJOIN, SIDE, YIELD } from './partition-messages.ts'
 import { PROMOTE, SITE_VIEW } from './promotion-messages.ts'
 
-const SIDE_FIGURES = { lineage: 1, connections: 1, nodes: 1, firstName: 'b' }
+const SIDE_FIGURES = { lineage: 1, connections: 1, nodes: 1, firstName: 'b', members: [], apartFrom: [] }
 const AT = { incarnation: 1, commitIndex: 1, voters: [] }
 
 describe.each([
   [
     'a join request',
     JOIN.question,
-    { ...peerOf('x'), formerId: 'old', role: 'disc' },
+    { ...peerOf('x'), formerId: 'old', role: 'disc', featureFlags: [] },
     [
       { featureFlags: 'all' },
       { featureFlags: [1] },
@@ -36,13 +36,13 @@ describe.each([
   [
     'a rejoin request',
     REJOIN.question,
-    { id: 'a', position: AT },
+    { id: 'a', lineage: 0, position: AT },
     [{ id: '' }, ...Object.keys(AT).map((key) => ({ position: { ...AT, [key]: '1' } }))],
   ],
   [
     'a rejoin answer',
     REJOIN.answer,
-    { kind: 'stranger' },
+    { kind: 'stranger', lineages: [] },
     [{ promotions: '1' }, { lineages: 1 }, { lineages: [{ lineage: 1 }] }, { lineages: [{ since: 1 }] }],
   ],
   [

@@ -1,4 +1,4 @@
-import { FEATURE_FLAG_NAMES, possibleSplitRecord, WARREN_0_5, wasReplaced } from '@warren/model'
+import { FEATURE_FLAG_NAMES, possibleSplitRecord, wasReplaced } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { ScriptedNode } from '../../test-support/scripted-node.ts'
 import { TestCluster } from '../../test-support/test-cluster.ts'
@@ -100,9 +100,9 @@ test('a running member is not replaced', () => {
 })
 
 test('no member is replaced before the feature flag is enabled', () => {
-  const { a, c, wiped } = three({ featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== WARREN_0_5.name) })
+  const { a, c, wiped } = three({ featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.5.0') })
   c.stop()
-  expect(wiped.join(a).error.refusal.advice).toContain(WARREN_0_5.name)
+  expect(wiped.join(a).error.refusal.advice).toContain('upgrade of the cluster is unfinished')
 })
 
 test('WIPED-3: a member that has been down since a forced start is kept', () => {

@@ -1,6 +1,6 @@
 import { ok } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
-import { CHANGED, FOLLOWER, NO_FLAGS, ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
+import { CHANGED, FOLLOWER, ScriptedNode, UNAVAILABLE } from '../../test-support/scripted-node.ts'
 import { ReplicaRebuilder } from './replica-rebuilder.ts'
 
 const QUEUE = {
@@ -43,7 +43,6 @@ test.each([
 
 test.each([
   ['on a follower', QUEUE, REBUILD, FOLLOWER],
-  ['without the feature flag', QUEUE, REBUILD, NO_FLAGS],
   ['for a classic queue', CLASSIC, REBUILD, {}],
   ['if the free node is down', QUEUE, REBUILD, { members: { d: { running: false } } }],
   ['if the free node is draining', QUEUE, REBUILD, { members: { d: { isDraining: true } } }],

@@ -1,7 +1,5 @@
-import { FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { TestCluster } from '../../test-support/test-cluster.ts'
-import { ReplicaRebuilder } from './replica-rebuilder.ts'
 
 const SLOW_TICKS = { tickMs: 200, heartbeatMs: 1000 }
 
@@ -48,24 +46,14 @@ test('no repair is evaluated for a queue that has a replica on every running nod
   expect(evaluate.mock.calls.filter(([{ kind }]) => /Replica/.test(kind))).toEqual([])
 })
 
-test('a node warns once if the feature flag keeps it from rebuilding replicas', () => {
-  const log = { warn: vi.fn() }
-  for (const settings of [{}, { afterMs: 1000 }, { targetGroupSize: 3 }]) {
-    const rebuilder = new ReplicaRebuilder({ current: new Metadata() }, settings, log)
-    for (const nowMs of [0, 5000]) rebuilder.tick(nowMs, false)
-  }
-  expect(log.warn).toHaveBeenCalledTimes(2)
-})
-
 test('a quorum queue grows to the configured target group size', () => {
   const { cluster, queue } = withQueue({ targetGroupSize: 3 }, 1)
   cluster.run(3000)
   expect(queue().mirrors).toHaveLength(2)
 })
 
-test('labels wait for their feature flag, and a restart changes or removes them', () => {
-  const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== 'failure_domains')
-  const cluster = new TestCluster({ featureFlags, settings: SLOW_TICKS })
+test('a restart changes or removes the labels', () => {
+  const cluster = new TestCluster({ settings: SLOW_TICKS })
   const [node] = cluster.running('a')
   const restartWith = (labels) => {
     node.stop()
@@ -73,12 +61,7 @@ test('labels wait for their feature flag, and a restart changes or removes them'
     node.start()
   }
   const member = () => node.service.current.member(node.id)
-  featureFlags.push('failure_domains')
   restartWith({ zone: 'x', machine: 'm' })
-  cluster.run(1000)
-  expect(member().zone).toBeUndefined()
-  node.commit({ kind: 'enableFeatureFlag', name: 'failure_domains' })
-  cluster.run(1000)
   expect(member()).toMatchObject({ zone: 'x', machine: 'm' })
   restartWith({ zone: 'y' })
   expect(member()).toMatchObject({ zone: 'y', machine: undefined })

@@ -145,9 +145,9 @@ function droppedQueueChange(
   { name, arguments: declared, quorumDefaults }: ChangeQueue,
 ): ChangeQueue {
   const groupSize = quorumDefaults?.groupSize
-  const shared = !followsOldRule(state.featureFlags, 'quorumQueuesLackDefaults')
-    ? withoutQuorumPriorities(declared)
-    : declared
+  const shared = followsOldRule(state.featureFlags, 'quorumQueuesLackDefaults')
+    ? declared
+    : withoutQuorumPriorities(declared)
   const facts = { name: droppedQueueName(name), arguments: droppedQueueArguments(name, shared) }
   return {
     kind: 'changeQueue',

@@ -1,7 +1,7 @@
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { changeQueue, clusterAfter, nodeUnreachable, startLineage, wren } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   allFlagsExcept,
   clusterOf,

@@ -1,7 +1,7 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, nodeUnreachable } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, clusterOf, hare, mole, vole } from '../metadata.arbitrary.ts'
 import type { Command } from '../schema/command.ts'
 import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'

@@ -1,7 +1,7 @@
 import type { UserName, VhostName } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addVhost, clearParameter, clusterAfter, nodeUnreachable, setParameter } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, bind, bootstrapped, declareQueue, hare, mole, toQueue, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { explained } from '../routing/routes.arbitrary.ts'

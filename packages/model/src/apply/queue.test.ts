@@ -279,7 +279,6 @@ describe('closing a connection with much to delete', () => {
     expect(replica.metadata.queueCount).toBe(0)
   })
 
-
   test('deletes the listed queues in the order of their declaration', () => {
     const replica = clusterAfter(OWNED)
     const queues = Array.from(replica.metadata.queues(), ({ uid }) => uid).reverse()

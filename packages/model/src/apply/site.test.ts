@@ -1,9 +1,9 @@
 import type { Lineage, NodeId, VhostName } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addStandby, clusterAfter, deleteQueue, merged, nodeUnreachable, startLineage } from '../builders.arbitrary.ts'
 import { domainErrorText } from '../domain-error-text.ts'
 import { readSites, writeSites } from '../encoding/site-encoding.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { settle } from '../merge/partition.arbitrary.ts'
 import {
   addMember,

@@ -72,9 +72,9 @@ export function decideSetStandbyVhosts(state: MetadataState, command: SetStandby
   if (JSON.stringify(vhosts) === JSON.stringify(state.sites.vhosts)) return keep()
   if (state.sites.switchover !== undefined) return refuse({ kind: 'siteConflict', reason: 'switchoverInProgress' })
 
-  const exposed = !followsOldRule(state.featureFlags, 'standbyCopiesAreDiscarded')
-    ? downQueueOutside(state, vhosts)
-    : undefined
+  const exposed = followsOldRule(state.featureFlags, 'standbyCopiesAreDiscarded')
+    ? undefined
+    : downQueueOutside(state, vhosts)
   if (exposed !== undefined) return refuse({ kind: 'lastCopy', queue: exposed.name, vhost: exposed.vhost })
 
   return change((target) => {

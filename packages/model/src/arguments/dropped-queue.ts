@@ -4,8 +4,8 @@
  */
 
 import { type FieldTable, tableLookup } from '@warren/codec'
+import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/argument-names.ts'
 import type { DeclareQueue } from '../schema/command.ts'
-import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/feature-flags.ts'
 import { droppedQueueName, roleOf } from '../schema/names.ts'
 import type { PolicyDefinition, QueueRecord } from '../schema/record.ts'
 

@@ -1,8 +1,8 @@
 import { longstr, plainToTable } from '@warren/codec'
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, DELAYED, exchangeWith, queueWith, TRANSACTIONAL } from '../builders.arbitrary.ts'
 import { domainErrorText } from '../domain-error-text.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, bind, toExchange, toQueue } from '../metadata.arbitrary.ts'
 import {
   readTransactionHeaders,

@@ -8,7 +8,7 @@ import { valuesOf } from './queue-settings.ts'
 import { SETTINGS } from './setting-table.ts'
 
 /** The offset of the first message, for a stream that has never had one. */
-export function initialOffsetOf({ settings }: QueueRecord, _enabled?: ReadonlySet<string>): number {
+export function initialOffsetOf({ settings }: QueueRecord): number {
   return valuesOf(settings).initialOffset ?? 0
 }
 

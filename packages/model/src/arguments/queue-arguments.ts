@@ -3,7 +3,6 @@ import { type FieldTable, type FieldValue, longstr, tableLookup } from '@warren/
 import type { QueueName, VhostName } from '@warren/kernel'
 import { wasComparedArgument, wasUnknownArgument, wasUnvalidatedArgument } from '../formats/old-definitions.ts'
 import { oldQueueTypeRefusal } from '../formats/old-refusals.ts'
-import { QUORUM_PRIORITIES_ARGUMENT } from '../schema/argument-names.ts'
 import type { ArgumentDetail, DomainError } from '../schema/domain-error.ts'
 import { QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { QueueType } from '../schema/record.ts'

@@ -6,7 +6,7 @@ import { declareQueue } from '../metadata.arbitrary.ts'
 import { areOrderedAlike } from './former-queue.ts'
 import { withDefaultType } from './queue-arguments.ts'
 import { queueSettings } from './queue-settings.ts'
-import { defaultPrioritiesOf, quorumPrioritiesOf, } from './quorum-defaults.ts'
+import { defaultPrioritiesOf, quorumPrioritiesOf } from './quorum-defaults.ts'
 
 const declared = (fields: PlainTable) => present(clusterAfter([queueWith('q', fields)]).queue('q'))
 
@@ -49,7 +49,6 @@ test('message groups replace the priorities of a quorum queue', () => {
   expect(quorumPrioritiesOf(grouped)).toBeUndefined()
   expect(grouped.settings.hasStrictPriorities).toBeUndefined()
 })
-
 
 test('a vhost without a default queue type adds no argument', () => {
   expect(withDefaultType([], undefined, declareQueue('q'))).toEqual([])

@@ -38,11 +38,3 @@ export function quorumPrioritiesOf({ settings }: QueueRecord): QuorumPriorities 
 export function hasPriorities(queue: QueueRecord): boolean {
   return queue.settings.priorityMax !== undefined || quorumPrioritiesOf(queue) !== undefined
 }
-
-/** The field of a command that copies a queue with these `priorities`. */
-export function withCopiedPriorities(
-  priorities: QuorumPriorities,
-  _enabled?: ReadonlySet<string>,
-): Pick<DeclareQueue, 'quorumDefaults'> {
-  return { quorumDefaults: { priorities } }
-}

@@ -23,7 +23,7 @@ export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<Vhost
     each(state.parameters.values(), (parameter) => filling.putParameter(parameter)),
   ]
   for (const [vhost, original] of state.vhosts) {
-    const topology = new VhostTopology(original.record, copy.routingCounter, copy.featureFlags)
+    const topology = new VhostTopology(original.record, copy.routingCounter)
     copy.vhosts.set(vhost, topology)
     if (!filled.has(vhost)) continue
     steps.push(

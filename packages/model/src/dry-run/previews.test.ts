@@ -1,6 +1,5 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addStandby,
   clusterAfter,
@@ -12,6 +11,7 @@ import {
   TRANSACTIONAL,
   wren,
 } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept, bind, declareQueue, hare, mole, toExchange, toQueue } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
@@ -90,7 +90,10 @@ test.each([
 })
 
 test('without the feature flag, a switchover names the durable queues that older nodes delete', async () => {
-  const { value } = await previewSwitchover(clusterAfter(SITES, allFlagsExcept(oldFlag('warren_0.5.0'))).metadata, atOnce)
+  const { value } = await previewSwitchover(
+    clusterAfter(SITES, allFlagsExcept(oldFlag('warren_0.5.0'))).metadata,
+    atOnce,
+  )
 
   expect(namesOf(value.deleted)).toEqual(['amq.delayed.later', 'work'])
   expect(namesOf(value.deletedExchanges)).toEqual(['later'])

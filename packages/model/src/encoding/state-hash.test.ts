@@ -1,6 +1,5 @@
 import { present } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addUser,
   addVhost,
@@ -12,6 +11,7 @@ import {
   setTopicPermissions,
   startLineage,
 } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   allFlagsExcept,
   bind,

@@ -6,7 +6,7 @@ import type { UserName } from '@warren/kernel'
 import type { MergeDefinition } from '../schema/command.ts'
 
 /**
- * Clears `isRecreated` for the users whose deletion the winning side already has. A record from an older node does not name
+ * Clears `isRecreated` for the users whose deletion the winning side already has. A record from an old snapshot does not name
  * the deletion, but an existing permission was set after it, so a side that has that change also has the deletion.
  */
 export function withoutKnownDeletions(

@@ -10,6 +10,6 @@ export const TERM_STARTS_MAX = 64
 /** Returns the list as it is after the proposal. */
 export function termStartsAfter(starts: readonly TermStart[], { termStart, command }: Proposal): readonly TermStart[] {
   if (termStart !== undefined) return [...starts, termStart].slice(-TERM_STARTS_MAX)
-  // An older version has started this lineage without `forkedAfter`, so the earlier terms can no longer be compared.
+  // An old log has started this lineage without `forkedAfter`, so the earlier terms can no longer be compared.
   return command.kind === 'startLineage' ? [] : starts
 }

@@ -24,11 +24,11 @@ import { isInUse } from './used-queues.ts'
 export interface MergeOrigin {
   readonly lineages: readonly LineageStart[]
   readonly appliedIndex: number
-  /** As in `SitesRecord`. Older versions omit it. */
+  /** As in `SitesRecord`. An old file lacks it. */
   readonly promotions?: number
   /** For each recently changed user, the password hashes that were replaced. */
   readonly formerPasswords: readonly (readonly [user: string, hashes: readonly string[]])[]
-  /** Absent if there are none. Older versions omit it. */
+  /** Absent if there are none. An old file lacks it. */
   readonly vhostDeletions?: readonly VhostDeletion[]
 }
 
@@ -50,7 +50,7 @@ export function mergeOriginOf({ lineages, recent, sites }: MetadataState, applie
   return vhostDeletions.length === 0 ? origin : { ...origin, vhostDeletions }
 }
 
-/** `origin` is undefined if an older version saved the definitions. */
+/** `origin` is undefined for definitions from an old file. */
 export function prepareMerge(
   state: MetadataState,
   definitions: readonly MergeDefinition[],

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { Partition } from '../merge/partition.arbitrary.ts'
 import { allFlagsExcept, currentCluster, hare, mole, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
@@ -198,7 +198,10 @@ describe('target-group-size', () => {
 })
 
 test('a redeclaration may change x-consumer-timeout once the feature flag is enabled, and the queue keeps its own', () => {
-  const replica = clusterAfter([queueWith('classic', { 'x-consumer-timeout': 1 })], allFlagsExcept(oldFlag('warren_0.6.0')))
+  const replica = clusterAfter(
+    [queueWith('classic', { 'x-consumer-timeout': 1 })],
+    allFlagsExcept(oldFlag('warren_0.6.0')),
+  )
   const raised = queueWith('classic', { 'x-consumer-timeout': 2 })
   expect(replica.refuse(raised).kind).toBe('inequivalentArgument')
 

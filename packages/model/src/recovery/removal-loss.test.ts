@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addStandby } from '../builders.arbitrary.ts'
 import { previewRemoval } from '../dry-run/previews.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
 import { ALL, placedQueue, QUORUM } from '../state/placement.arbitrary.ts'
 import { losesEveryCopy, removalLoss } from './removal-loss.ts'

@@ -83,7 +83,7 @@ function fallbackOf({ mirrors, parted }: QueueRecord, stays: (node: NodeId) => b
 
 function standbyFate({ featureFlags }: Cluster, { standby }: QueueRecord): 'restored' | 'discarded' | 'none' {
   if (standby === undefined) return 'none'
-  return !followsOldRule(featureFlags, 'standbyCopiesAreDiscarded') ? 'restored' : 'discarded'
+  return followsOldRule(featureFlags, 'standbyCopiesAreDiscarded') ? 'discarded' : 'restored'
 }
 
 /** True if no copy remains from which the queue could continue. */

@@ -87,7 +87,7 @@ export interface DeclareQueue {
   readonly mirrors: readonly NodeId[] // For tests. Used only if no policy mirrors the queue.
   /** For a queue that was changed in place in another cluster or history. Needs `portable_queue_changes`. */
   readonly former?: FormerQueue
-  /** Replaces the built-in defaults of a new quorum queue. Needs `warren_0.4.0`. */
+  /** Replaces the built-in defaults of a new quorum queue. */
   readonly quorumDefaults?: Partial<QuorumDefaults>
 }
 

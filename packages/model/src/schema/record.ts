@@ -256,7 +256,7 @@ export interface QueueRecord {
    * outcome of a command, or the state hash.
    */
   readonly isForming: boolean
-  /** Undefined for other types, and for a quorum queue that is unchanged since before the flag `warren_0.4.0`. */
+  /** Undefined for other types, and for a quorum queue that is unchanged since the old rule `quorumQueuesLackDefaults` applied. */
   readonly quorumDefaults: QuorumDefaults | undefined
 }
 

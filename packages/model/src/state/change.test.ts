@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { addVhost, clusterAfter, guest, setParameter, startLineage } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { declareQueue, hare, setDraining, vhost, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { ofOperator, setPolicy } from '../policies/policy.arbitrary.ts'
@@ -24,7 +24,10 @@ test.each([
 
 test.each([
   setDraining(vole, 1),
-  ...[oldFlag('replica_succession'), oldFlag('rabbitmq_4_policy_matching')].map(({ name }) => ({ kind: 'enableFeatureFlag', name })),
+  ...[oldFlag('replica_succession'), oldFlag('rabbitmq_4_policy_matching')].map(({ name }) => ({
+    kind: 'enableFeatureFlag',
+    name,
+  })),
 ])('$kind reports no change for an unaffected queue (%#)', (command) => {
   const replica = clusterAfter([setPolicy('p', '', { 'ha-mode': 'all' }), declareQueue('q')], ['mirrored_queues'])
 

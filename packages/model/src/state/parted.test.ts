@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
+import { partedBefore } from '../apply/formats/flag-rewrites.ts'
 import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { livesAlone } from '../history/node-life.ts'
 import { allFlagsExcept } from '../metadata.arbitrary.ts'
 import { withQuorum } from '../schema/quorum.ts'
-import { partedBefore } from '../apply/formats/flag-rewrites.ts'
 import { withParted } from './parted.ts'
 import { ALL, placedQueue, QUORUM } from './placement.arbitrary.ts'
 import { nextEpoch } from './placement.ts'
@@ -44,7 +44,11 @@ test('a queue with a parted replica does not live alone', () => {
 test.each([
   ['a parted replica', { parted: 'b' }, [2, 3]],
   ['no other copy', {}, [3]],
-  ['a parted replica, before the feature flag', { parted: 'b', featureFlags: allFlagsExcept(oldFlag('warren_0.7.0')) }, [3]],
+  [
+    'a parted replica, before the feature flag',
+    { parted: 'b', featureFlags: allFlagsExcept(oldFlag('warren_0.7.0')) },
+    [3],
+  ],
 ])('the epochs that a queue without mirrors remembers with %s', (_, facts, remembered) => {
   const { replica, queue } = placedQueue(facts)
   const moved = { ...queue, epoch: 2, epochs: [{ epoch: 2, begunAt: 7, leader: 'a' }] }

@@ -3,7 +3,6 @@
  * flag of a release stands for many subjects. A command, queue argument, policy key or exchange type that is only
  * refused without its flag needs no row: its own declaration names the flag.
  */
-import { OLD_CAPABILITIES } from '../formats/old-capabilities.ts'
 import type { FeatureFlag } from '../schema/feature-flags.ts'
 
 interface CapabilityRow {
@@ -14,13 +13,12 @@ interface CapabilityRow {
 
 const CAPABILITIES = {} as const satisfies Record<string, CapabilityRow>
 
-const ALL_CAPABILITIES = { ...OLD_CAPABILITIES, ...CAPABILITIES }
-
-export type Capability = keyof typeof ALL_CAPABILITIES
+export type Capability = keyof typeof CAPABILITIES
 
 /** The name of the feature flag that enables `capability`. */
 export function flagFor(capability: Capability): string {
-  return ALL_CAPABILITIES[capability].flag.name
+  const { flag }: CapabilityRow = CAPABILITIES[capability]
+  return flag.name
 }
 
 /** `enabled` is the cluster's `featureFlags`. A cluster never loses a capability. */

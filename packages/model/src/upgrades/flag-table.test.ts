@@ -1,23 +1,13 @@
-
 import { describe, expect, test } from 'vitest'
-import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import { changeQueue, clusterAfter, merged } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
-import {
-  addMember,
-  allFlagsExcept,
-  declareQueue,
-  hare,
-  mole,
-  nodeUp,
-  Replica,
-  vhost,
-} from '../metadata.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
+import { addMember, allFlagsExcept, declareQueue, hare, mole, nodeUp, Replica, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES, missingFeatureFlags, PREVIOUS_RELEASE, REQUIRED_FLAG_NAMES } from './flag-table.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import type { Command } from '../schema/command.ts'
+import { disabledFlagOf } from '../validation/disabled-flag.ts'
+import { FEATURE_FLAG_NAMES, missingFeatureFlags, PREVIOUS_RELEASE, REQUIRED_FLAG_NAMES } from './flag-table.ts'
 
 function founded(featureFlags: readonly string[]): Replica {
   const replica = new Replica()
@@ -48,7 +38,6 @@ describe('feature flags', () => {
     expect(replica.do(enable('new'))).toMatchObject({ changed: false })
     expect(replica.refuse(enable('unheard-of'))).toMatchObject({ kind: 'featureFlagUnsupported' })
   })
-
 
   test('all can be enabled for the named members, whatever their records list, but not beside another member', () => {
     const replica = founded([])
@@ -94,14 +83,12 @@ describe('feature flags', () => {
 const RENAME = changeQueue({ uid: 1 }, 'q')
 const CLOSED = { kind: 'connectionClosed', connection: 'c' } as const
 
-
 test.each([declareQueue('q'), RENAME, CLOSED, merged(declareQueue('q'))])(
   'a plain $kind needs only the flag of its kind',
   (command) => {
     expect(disabledFlagOf(command, new Set(['changed_queues', 'merged_definitions']))).toBeUndefined()
   },
 )
-
 
 test('a policy with an upstream needs the flag federation', () => {
   const command = setPolicy('p', '', { 'federation-upstream': 'u' })

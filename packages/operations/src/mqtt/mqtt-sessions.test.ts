@@ -11,7 +11,7 @@ import {
   succeeded,
 } from '../../test-support/defined-node.ts'
 import { runAction } from '../registry/run-action.ts'
-import { deleteMqttSession, listMqttSessions, mqttSessionRow, mqttSessionsOnNode } from './mqtt-sessions.ts'
+import { deleteMqttSession, listMqttSessions, mqttSessionsOnNode } from './mqtt-sessions.ts'
 
 const session = (clientId, facts = {}) => ({ vhost: '/', clientId, user: 'bob', ...facts })
 const persistent = (clientId) => session(clientId, { queue: `mqtt-subscription-${clientId}qos1` })
@@ -86,20 +86,6 @@ test('the sessions of other users are not listed or counted, and do not use up t
   const place = withSessions({ connected: [session('a'), session('b', { user: 'ann' })] })
 
   expect(await list(asAnn(place), { limit: 1 })).toMatchObject({ rows: [{ name: 'b' }], total: 1, matches: 1 })
-})
-
-test('the bare list of a node of version 0.2 is searched by the caller', async () => {
-  const place = withSessions({})
-  addPeer(place)
-  place.app.peer = async () => ['Car', 'Bus'].map((name) => mqttSessionRow(session(name), 'rabbit@b'))
-
-  expect(await list(place, { contains: 'car' })).toMatchObject({ rows: [{ name: 'Car' }], total: 2, matches: 1 })
-})
-
-test('a node of version 0.2 receives a bare list', async () => {
-  expect(
-    await runAction(withSessions({ connected: [session('a')] }), mqttSessionsOnNode, { vhosts: ['/'] }),
-  ).toMatchObject(ok([{ name: 'a' }]))
 })
 
 test.each([

@@ -42,21 +42,19 @@ export type MqttSessionRow = {
 /** `total` counts the sessions of the vhosts, and `matches` those that match the search. */
 type Found = { readonly rows: readonly MqttSessionRow[]; readonly total: number; readonly matches: number }
 
-/** Without `search`, and on a node of version 0.2, the result is the bare list of all connected sessions. */
 export const mqttSessionsOnNode = defineAction({
   name: 'mqttSessionsOnNode',
   summary: 'List the MQTT sessions whose clients are connected to a node',
-  input: z.object({ vhosts: VHOSTS, search: SEARCH.optional() }),
+  input: z.object({ vhosts: VHOSTS, search: SEARCH }),
   destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app, node }, { vhosts, search }) {
     const mqtt = app.servingBroker?.extension(MqttService).operations
-    const sessions = new SessionSearch(vhosts, search ?? {}, false)
+    const sessions = new SessionSearch(vhosts, search, false)
     sessions.add(mqtt?.connected(sessions.selects), node.name)
-    if (search?.includesEnded === true) sessions.add(mqtt?.ended(sessions.selects), null)
-    const found = sessions.found()
-    return ok(search === undefined ? found.rows : found)
+    if (search.includesEnded === true) sessions.add(mqtt?.ended(sessions.selects), null)
+    return ok(sessions.found())
   },
 })
 
@@ -75,7 +73,7 @@ export const listMqttSessions = defineAction({
     const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts, search })
     const stored = new SessionSearch(vhosts, search, true)
     stored.add(app.servingBroker?.extension(MqttService).operations.persistent(stored.selects), null)
-    const parts = [stored.found(), ...answers.map(({ value }) => ('rows' in value ? value : searched(value, search)))]
+    const parts = [stored.found(), ...answers.map(({ value }) => value)]
     const byKey = new Map<string, MqttSessionRow>()
     for (const row of parts.flatMap(({ rows }) => rows))
       if (row.connected || !byKey.has(keyOf(row))) byKey.set(keyOf(row), row)
@@ -151,9 +149,7 @@ async function sessionEffects(
   const object = { kind: 'mqtt_session', vhost, name: clientId } as const
   const search = { contains: clientId.slice(0, CONTAINS_LENGTH_MAX) }
   const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts: [vhost], search })
-  const clients = answers
-    .flatMap(({ value }) => ('rows' in value ? value.rows : value))
-    .filter(({ name }) => name === clientId)
+  const clients = answers.flatMap(({ value }) => value.rows).filter(({ name }) => name === clientId)
   const reason = 'the session is deleted'
   return ok(
     combinedEffects(ofQueues.value, {
@@ -209,13 +205,6 @@ class SessionSearch {
   found(): Found {
     return { rows: this.#rows.sort(compare).slice(0, this.#limit), total: this.#total, matches: this.#matches }
   }
-}
-
-/** Applies the search to the answer of a node of version 0.2. */
-function searched(all: readonly MqttSessionRow[], search: z.output<typeof SEARCH>): Found {
-  const rows = all.filter(({ name }) => name.toLowerCase().includes(search.contains?.toLowerCase() ?? ''))
-  const isClean = ({ queue }: MqttSessionRow): boolean => queue === null
-  return { rows, total: all.filter(isClean).length, matches: rows.filter(isClean).length }
 }
 
 export function mqttSessionRow(session: MqttSessionFacts, node: string | null): MqttSessionRow {

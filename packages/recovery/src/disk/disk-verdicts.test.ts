@@ -7,7 +7,6 @@ import { decideQueueLog } from './queue-log-verdict.ts'
 
 const SHARED = { durable: true, epoch: 3, leader: 'a', mirrors: ['b'], syncSet: ['a', 'b'], quorum: [], parted: [] }
 const ALONE = { ...SHARED, mirrors: [], syncSet: ['a'] }
-const LED_BY_B = { ...SHARED, leader: 'b', mirrors: ['a'] }
 const OF_OTHERS = { ...SHARED, leader: 'b', mirrors: ['c'], syncSet: ['b', 'c'] }
 
 const RUNNING = { role: 'disc', running: true, incarnation: 4, featureFlags: FEATURE_FLAG_NAMES }
@@ -41,7 +40,6 @@ describe('the metadata has incarnation 4', () => {
     expect(decide(2, 9), 'after interrupted starts').toEqual({ kind: 'restart', incarnation: 1009 })
     expect(decide(1, 1, { members: [] }), 'a new member').toEqual({ kind: 'continue' })
   })
-
 })
 
 describe('RESORT-9', () => {

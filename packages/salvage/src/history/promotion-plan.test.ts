@@ -12,7 +12,7 @@ import {
   table,
   vole,
 } from '../../../model/src/metadata.arbitrary.ts'
-import { FEATURE_FLAG_NAMES } from '../../../model/src/schema/feature-flags.ts'
+import { FEATURE_FLAG_NAMES } from '../../../model/src/upgrades/flag-table.ts'
 import { answerPromoted } from '../salvage-question.ts'
 import { promotionRole, readLostHistory, rememberHistory } from './lost-history.ts'
 import { planAfterPromotion } from './promotion-plan.ts'

@@ -1,12 +1,12 @@
 /** Connects the node's log to `amq.rabbitmq.log`, if `log.exchange` is set. */
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
-import { flagFor, LOG_EXCHANGE } from '@warren/model'
+import { LOG_EXCHANGE } from '@warren/model'
 import { logExchangeCommands } from '@warren/operations'
 import type { LogControl } from '@warren/platform'
 import { type BrokerContext, LogExchange } from '@warren/session'
 
-/** The feature flag, the vhost or a majority may come only after the start. */
+/** The vhost or a majority may come only after the start. */
 const CHECK_MS = 5_000
 
 type BrokerParts = Pick<BrokerContext, 'clock' | 'timers' | 'log' | 'metadata' | 'directory'>
@@ -42,10 +42,7 @@ export class ExchangeLog {
     this.#timer = setInterval(() => void this.#declare(), CHECK_MS).unref()
     await this.#declare()
     if (this.#broker.metadata.current.exchange(vhost, LOG_EXCHANGE) === undefined)
-      log.warn('log exchange not created yet: it needs its vhost, its feature flag and a majority', {
-        vhost,
-        flag: flagFor('hasLogExchange'),
-      })
+      log.warn('log exchange not created yet: it needs its vhost and a majority', { vhost })
   }
 
   stop(): void {

@@ -1,6 +1,6 @@
 /** A shovel with `src-delete-after` moves that many messages in all, however often it starts (SHOVEL-7). */
 import { type NodeId, SILENT_LOG } from '@warren/kernel'
-import { SHOVEL_PROGRESS, SHOVEL_PROGRESS_FLAG } from '@warren/model'
+import { FEATURE_FLAG_NAMES, SHOVEL_PROGRESS } from '@warren/model'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import { readShovel, Shovels } from '@warren/shovel'
 import { until } from '@warren/testkit/nodes'
@@ -29,7 +29,7 @@ async function stalled(deleteAfter: number | string, isStatic = false) {
   const ends = { 'src-uri': broker.url, 'src-queue': 'from', 'dest-uri': broker.url, 'dest-queue': 'to' }
   const definition = { ...ends, 'src-delete-after': deleteAfter }
   const replica = new Replica()
-  const featureFlags = [SHOVEL_PROGRESS_FLAG.name]
+  const featureFlags = FEATURE_FLAG_NAMES
   replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: '', featureFlags })
   for (const command of [addMember(self), nodeUp(self, 1)]) replica.do({ ...command, featureFlags })
   if (!isStatic) replica.do({ kind: 'setParameter', ...PLACE, value: JSON.stringify(definition) })

@@ -1,4 +1,4 @@
-import { decodeProposal, EXACT_LIMITS, encodeProposal, FEATURE_FLAG_NAMES } from '@warren/model'
+import { decodeProposal, encodeProposal, FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test, vi } from 'vitest'
 import { declareQueue, Replica } from '../../../model/src/metadata.arbitrary.ts'
 import { declarationLimitsFilter } from './declaration-limits.ts'
@@ -12,9 +12,9 @@ const parameter = (component: string, name: string) => ({
 })
 
 /** One node, whose proposals are pending until `applyAll`. `refused` has the names of the refused objects. */
-function nodeWith(limits: object, featureFlags: readonly string[]) {
+function nodeWith(limits: object) {
   const replica = new Replica()
-  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags })
+  replica.do({ kind: 'bootstrap', clusterName: 'c', guestPasswordHash: 'hash', featureFlags: FEATURE_FLAG_NAMES })
   const { metadata } = replica
   const filter = declarationLimitsFilter({ allowsClassicQueues: true, ...limits }, { soon: (run) => run() })
   const pending: (() => () => void)[] = []
@@ -39,27 +39,19 @@ function nodeWith(limits: object, featureFlags: readonly string[]) {
 
 const queues = (...names: string[]) => names.map((name) => declareQueue(name, { durable: true }))
 
-test.each([[[]], [[EXACT_LIMITS.name]]])('concurrent requests to one node keep a limit, with the flags %j', (flags) => {
+test('concurrent requests to one node keep a limit', () => {
   const parametersMax = new Map([
     ['a', 1],
     ['b', 1],
   ])
-  const node = nodeWith({ queuesMax: 2, parametersMax }, flags)
+  const node = nodeWith({ queuesMax: 2, parametersMax })
   node.request(...queues('q', 'q', 'r', 'q', 's'), parameter('a', 'a1'), parameter('b', 'b1'), parameter('b', 'b2'))
   for (const report of node.applyAll()) report()
   expect(node.refused).toEqual(['s', 'b2'])
 })
 
-test('without exact_limits, a proposal that is applied but not yet reported counts once', () => {
-  const node = nodeWith({ queuesMax: 2 }, [])
-  node.request(...queues('q'))
-  node.applyAll()
-  node.request(...queues('r', 's'))
-  expect(node.refused).toEqual(['s'])
-})
-
 test('a limit of more than 32 bits refuses nothing', () => {
-  const node = nodeWith({ parametersMax: new Map([['a', 2 ** 32]]) }, [EXACT_LIMITS.name])
+  const node = nodeWith({ parametersMax: new Map([['a', 2 ** 32]]) })
   node.request(parameter('a', 'a1'))
   expect([node.applyAll().map((report) => report()).length, node.refused]).toEqual([1, []])
 })

@@ -7,7 +7,15 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ProposalFilter } from '@warren/cluster'
 import type { DeclarationLimits } from '@warren/config'
 import { fail, type Timers } from '@warren/kernel'
-import { type Command, isReplaceable, type Metadata, parsePolicyDefinition, type QueueRecord, queueTypeOf, roleOf } from '@warren/model'
+import {
+  type Command,
+  isReplaceable,
+  type Metadata,
+  parsePolicyDefinition,
+  type QueueRecord,
+  queueTypeOf,
+  roleOf,
+} from '@warren/model'
 
 /** The largest value of `Proposal.count_max`. No cluster can have that many objects. */
 const COUNT_MAX = 2 ** 32 - 1

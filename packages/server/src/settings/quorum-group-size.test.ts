@@ -1,19 +1,17 @@
 import { plainToTable } from '@warren/codec'
-import { WARREN_0_4 } from '@warren/model'
 import { expect, test } from 'vitest'
 import { quorumGroupSizeFilter } from './quorum-group-size.ts'
 
-function defaultsOf(name: string, flags = [WARREN_0_4.name]) {
+function defaultsOf(name: string) {
   const proposed = []
   const command = { kind: 'declareQueue', name, arguments: plainToTable({ 'x-queue-type': 'quorum' }) }
-  const next = { metadata: { featureFlags: new Set(flags) }, propose: (filtered) => proposed.push(filtered) }
+  const next = { propose: (filtered) => proposed.push(filtered) }
   quorumGroupSizeFilter(1)(command, () => {}, next)
   expect(proposed).toHaveLength(1)
   return proposed[0].quorumDefaults
 }
 
-test('the configured size applies once the flag is enabled', () => {
-  expect(defaultsOf('q', [])).toBeUndefined()
+test('the configured size applies to a quorum queue', () => {
   expect(defaultsOf('q')).toEqual({ groupSize: 1 })
 })
 

@@ -7,7 +7,7 @@ const CTL_TEST = 'packages/control/src/commands/cluster/imported-policies.test.t
 export const POLICY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('policies', 'packages/model/src/policies/policy-origin.ts', MODEL_TEST, {
     'an-added-key-removes-the-mirrors': ['staysForeign, keepsClassicQueues)', 'staysForeign)', 'ORIGIN-1'],
-    'a-replay-differs-from-an-older-node': ["hasCapability(featureFlags, 'extendsImportedPolicies')", 'true'],
+    'a-replay-differs-from-an-older-node': ["!followsOldRule(featureFlags, 'importedPoliciesAreFixed')", 'true'],
     'an-excluded-queue-gains-limits': ['isForClassicQueues(known) && ', '', 'ORIGIN-1'],
   }),
   ...faultsIn('policies', 'packages/operations/src/formats/translated-policy.ts', CTL_TEST, {

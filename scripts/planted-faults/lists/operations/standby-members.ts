@@ -53,13 +53,6 @@ export const STANDBY_MEMBER_FAULTS: readonly PlantedFault[] = [
     test: NODES,
   },
   {
-    name: 'standby-member/joins-an-older-version',
-    file: 'packages/cluster/src/protocol/membership-messages.ts',
-    original: 'site === DEFAULT_SITE ? JOIN : JOIN_SITE',
-    faulty: 'JOIN',
-    test: NODES,
-  },
-  {
     name: 'standby-member/declares-a-mirror-on-a-standby',
     rules: ['SITE-1'],
     file: 'packages/model/src/apply/queue.ts',

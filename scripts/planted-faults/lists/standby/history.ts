@@ -82,7 +82,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
     'queues-ignore-the-markers': ['storedIndex > (isReported ? lastIndex : firstStart.index)', 'false', 'MARKER-1'],
   }),
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
-    'restarted-members-go-down-in-turn': ['if (restarted.length > 0)', 'if (false)', 'OUTAGE-1'],
+    'restarted-members-go-down-in-turn': ['restarted.length > 0 ?', 'false ?', 'OUTAGE-1'],
   }),
   ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
     'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],

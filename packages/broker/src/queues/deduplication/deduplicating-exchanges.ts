@@ -39,7 +39,7 @@ export class DeduplicatingExchanges {
 
   /** Whether the queue's own deduplication ignores the id in a message's header. */
   ignoresHeader(queue: QueueRecord): boolean {
-    return ignoresDeduplicationHeader(queue, this.#metadata.current)
+    return ignoresDeduplicationHeader(queue)
   }
 
   /**

@@ -24,7 +24,7 @@ function serving(...changes) {
     clock: time,
     timers: time,
     tell,
-    leases: { leaseMs: () => LEASE_MS, configuredLeaseMs: LEASE_MS, inheritedLeaseMs: LEASE_MS },
+    leases: { leaseMs: LEASE_MS, inheritedLeaseMs: LEASE_MS },
     deadlineMs: 5000,
   })
   const outcomes = []
@@ -39,7 +39,14 @@ function serving(...changes) {
     apply: (index, kind = 'addVhost') => visibility.applied(index, kind, { deadlineMs: time.nowMs() + 5000, done }),
     /** A message from the leader, which by default grants a lease. */
     grant: (fields) =>
-      visibility.receive('b', { kind: 'seen', lineage: 5, index: 0, stampMs: time.nowMs(), ...fields }),
+      visibility.receive('b', {
+        kind: 'seen',
+        lineage: 5,
+        index: 0,
+        stampMs: time.nowMs(),
+        leaseMs: LEASE_MS,
+        ...fields,
+      }),
     report: (from, fields) =>
       visibility.receive(from, {
         kind: 'applied',

@@ -1,4 +1,4 @@
-import { FEATURE_FLAG_NAMES, VISIBLE_CHANGES } from '@warren/model'
+import { FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../../test-support/test-cluster.ts'
 import type { ControlMessage } from '../../interfaces/control.ts'
@@ -133,7 +133,7 @@ test('an answer that rests on what is there already waits until everybody shows 
 
 test('while a member may be of older software nobody is waited for', () => {
   const { cluster, nodes } = threeNodes({
-    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== VISIBLE_CHANGES.name),
+    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'seen_changes'),
   })
   const [leader, , deaf] = nodes
   cluster.network.loses = (_from, to, message) => to === deaf.id && isAppend(message)

@@ -116,7 +116,7 @@ test.each([
   const keys = [...'0123456789']
   const routes = () => keys.map((key) => route('c', { 'x-stream-key': key }))
   const hashedOver = (names) => keys.map((key) => names[murmurHash3(Buffer.from(key), 104_729) % names.length])
-  expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual(['a', 'b', 'c'])
+  expect(replica.metadata.router.boundStreams(vhost, exchangeName('s'))).toEqual([...bound])
   expect(routes()).toEqual(hashedOver(bound))
 })
 

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { oldFlag } from '../../formats/old-flags.arbitrary.ts'
 import {
   addStandby,
   clusterAfter,
@@ -10,6 +9,7 @@ import {
   startLineage,
   wren,
 } from '../../builders.arbitrary.ts'
+import { oldFlag } from '../../formats/old-flags.arbitrary.ts'
 import {
   allFlagsExcept,
   bind,
