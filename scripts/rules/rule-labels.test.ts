@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { checkRules } from './rule-labels.ts'
 
-const HEADER = { path: 'a.ts', text: '/**\n * DEMO-1 A rule.\n */\nrun() // DEMO-1' }
+const HEADER = { path: 'a.ts', text: '/**\n * DEMO-1 A rule.\n */\nrun() // It must run (DEMO-1).' }
 const UNEXECUTED = 'a.ts: no test, assertion, simulator check or planted fault cites the rule DEMO-1'
 
 test.each([
@@ -32,4 +32,15 @@ test('a label that is stated twice, or cited but not stated, is a problem', () =
 test.each(['DE-MO', 'DEMOS'])('the prefix %s is refused beside DEMO', (prefix) => {
   const files = [HEADER, { path: 'b.ts', text: ` * ${prefix}-1 Another rule.` }]
   expect(checkRules(files)).toContain(`the rule prefixes DEMO and ${prefix} are too similar: rename one`)
+})
+
+test.each([
+  ['run() // DEMO-1', true],
+  ['/** Hot. DEMO-1 and DEMO-1. */', true],
+  ['run() // It runs once (DEMO-1).', false],
+  ['assert(isSafe) // DEMO-1', false],
+  ['decode() // UTF-8', false],
+])('whether the comment of `%s` lacks words', (text, isWordless) => {
+  const problems = checkRules([HEADER, { path: 'b.ts', text }])
+  expect(problems.some((problem) => problem.startsWith('b.ts:1: the comment is only'))).toBe(isWordless)
 })

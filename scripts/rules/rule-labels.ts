@@ -16,6 +16,7 @@ const DEFINITION = /^(?: \*|\/\/) ([A-Z]{2,}(?:-[A-Z]{2,})?-\d{1,2}) [A-Z`"]/gm
 const STANDARD = /^(?:UTF|UCS|SHA|CRC|SCRAM-SHA|HMAC-SHA|PKCS|ISO|BSD)-/
 const TEST_FILE = /\.test\.ts$|\.txt$/
 const COMMENT = /^\s*(?:\/\*|\*|\/\/).*|\s\/\/ .*/
+const LABELS_ONLY = /(?:\/\/|\/\*\*)(?: (?:Hot\.|See|and|to|LABEL[,;.]?))+(?: \*\/)?$/
 const CHECK = /\b(?:assert\w*|fail)\(/
 
 export function labelsIn(text: string): readonly string[] {
@@ -37,6 +38,14 @@ function rulesExecutedBy({ path, text }: RuleFile): readonly string[] {
   return text.split('\n').flatMap((line) => {
     const code = line.replace(COMMENT, '')
     return labelsIn(CHECK.test(code) ? line : code)
+  })
+}
+
+/** The lines whose comment has labels but no words. The comment after a check may, because it cites the check's rule. */
+function wordlessLines(text: string): readonly number[] {
+  return text.split('\n').flatMap((line, index) => {
+    const isWordless = labelsIn(line).length > 0 && LABELS_ONLY.test(line.replace(LABEL, 'LABEL'))
+    return isWordless && !CHECK.test(line) ? [index + 1] : []
   })
 }
 
@@ -62,6 +71,9 @@ export function checkRules(files: readonly RuleFile[]): readonly string[] {
   const prefixes = new Set([...definitions.keys()].map(prefixOf))
   problems.push(...confusablePrefixes(prefixes))
   for (const { path, text } of files) {
+    for (const line of TEST_FILE.test(path) ? [] : wordlessLines(text)) {
+      problems.push(`${path}:${line}: the comment is only a rule's label: give the reason in words, or delete it`)
+    }
     for (const label of new Set(labelsIn(text))) {
       if (TEST_FILE.test(path) && !prefixes.has(prefixOf(label))) continue // Test data, such as the name WORKER-2.
       if (!definitions.has(label)) problems.push(`${path}: cites the rule ${label}, which no file header states`)

@@ -349,8 +349,7 @@ export class Turn {
   }
 
   readonly #flushOrDefer = (member: TurnMember, source: WorkSource | undefined, isPrepaid: boolean): void => {
-    if (source === undefined)
-      this.#flushQueue(member) // TURN-1
+    if (source === undefined) this.#flushQueue(member)
     else if (isPrepaid && this.#hasPrepaidBudget) this.#deliverPrepaid(member, source)
     else if (source.backlog === undefined && this.scheduler.units < this.#deliveriesUntilUnits)
       this.#deliver(member, source)

@@ -353,7 +353,7 @@ export class MetadataService implements MetadataAccess {
 
   /** Whether the local replica has every change acknowledged to any client. Cheap; `nowMs` is the service's clock. */
   isCurrent(nowMs: number): boolean {
-    return !this.isStandby && this.#replica.visibility.isCurrent(nowMs) // LEARNER-1
+    return !this.isStandby && this.#replica.visibility.isCurrent(nowMs) // A standby member holds no lease.
   }
 
   /**
@@ -507,11 +507,11 @@ export class MetadataService implements MetadataAccess {
     this.#watch.membersChanged()
     if (this.#promotions.own > 0)
       this.#watch.beat() // The peers learn of a promotion before this node restarts for it.
-    else if (this.#host.peers().some(({ id }) => isAboutToFollow(this.#host, id))) this.#watch.beat() // LINEAGE-3
+    else if (this.#host.peers().some(({ id }) => isAboutToFollow(this.#host, id))) this.#watch.beat()
     this.#standing.membersChanged()
   }
 
-  /** PROMOTE-1, PROMOTE-2 */
+  /** This node knows of more promotions than its lineage has, so it must serve no client. */
   #outranked(): void {
     const { log, clock } = this.#host
     const { own, known } = this.#promotions
@@ -521,7 +521,7 @@ export class MetadataService implements MetadataAccess {
     this.#watch.beat()
   }
 
-  /** DIVERGENCE-4 */
+  /** Stops a primary node that has diverged from a leader, where no majority can decide. */
   #divergedFrom(leader: NodeId, heartbeat: Heartbeat): void {
     const isOutranked = this.#promotions.leadOf(heartbeat) < 0
     if (!this.majority.mustStopFor(leader, { isAnnounced: this.#standing.isAnnounced, isOutranked })) return
@@ -531,7 +531,7 @@ export class MetadataService implements MetadataAccess {
     else this.#startUp.refuse({ kind: 'diverged', remote: heartbeat.name })
   }
 
-  /** PROMOTE-8 */
+  /** A promotion counts one more than any known one, so that two sites never both keep serving. */
   #promote(lineage: Lineage, unreachable: readonly NodeId[]): void {
     const { isOutranked, known } = this.#promotions
     this.#startOwnLineage(lineage, {

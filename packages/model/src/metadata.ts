@@ -176,7 +176,7 @@ export class Metadata {
     if (!valid.ok) return valid
     const decision = decide(this.#state, valid.value)
     if (!decision.ok) return decision
-    const mayRepeatUnfinished = this.#unfinished?.command.kind === command.kind // SLICED-3
+    const mayRepeatUnfinished = this.#unfinished?.command.kind === command.kind
     return decision.kind === 'keep' && !mayRepeatUnfinished ? ok(decision.value) : undefined
   }
 
@@ -266,7 +266,8 @@ export class Metadata {
    * As `generation`, for changes to vhosts, exchanges, queues (including their leaders and states) or bindings.
    */
   get routingGeneration(): number {
-    return this.#unfinished === undefined ? this.#state.routingGeneration : -1 - this.#sliceCount // SLICED-6
+    // Every slice invalidates the cached routes.
+    return this.#unfinished === undefined ? this.#state.routingGeneration : -1 - this.#sliceCount
   }
 
   /** The Raft index of the last change to vhosts, users or permissions. */
@@ -275,7 +276,8 @@ export class Metadata {
   }
 
   get appliedIndex(): number {
-    return this.#state.appliedIndex - (this.#unfinished === undefined ? 0 : 1) // SLICED-3
+    // A command counts as applied only after its last slice.
+    return this.#state.appliedIndex - (this.#unfinished === undefined ? 0 : 1)
   }
 
   /** Empty before the bootstrap. */

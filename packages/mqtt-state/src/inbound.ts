@@ -133,8 +133,9 @@ export class Inbound implements ChannelSink, ConfirmSink {
   release(packetId: number, done: (wasKnown: boolean) => void): void {
     const isKnown = this.#exchanges.get(packetId)?.unanswered === 0
     if (isKnown) this.#exchanges.delete(packetId)
+    // The record is deleted before PUBCOMP, so that the packet id can be used again.
     if (this.#store === undefined) done(isKnown)
-    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(true)) // INBOUND-3
+    else this.#store.write(isKnown ? [{ kind: 'incoming', packetId, text: '' }] : [], () => done(true))
   }
 
   /** Calls `done` once the earlier publishes have been routed. The caller holds the input. */
@@ -149,7 +150,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     const isStoring = this.#admitted.some(({ step }) => step === 'storing')
     this.#whenStored = isStoring ? () => this.takeUnsent(done) : undefined
     if (isStoring) return
-    if (this.#isThrottled) this.#arrived.length = 0 // METER-1
+    if (this.#isThrottled) this.#arrived.length = 0
     const unsent = [...this.#admitted.splice(0), ...this.#arrived.splice(0)]
       .filter(({ step, packetId }) => step !== 'answered' && (packetId === 0 || this.#store === undefined))
       .filter(
@@ -252,7 +253,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (serial > 0) this.#repeatable.add(serial)
     publish.content = this.#withId(publish.content, exchange)
     publish.step = 'recording'
-    this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new')) // INBOUND-2
+    // The id is recorded before routing, so that a repeated PUBLISH is discarded on any node.
+    this.#store.write([{ kind: 'incoming', packetId, text: exchange.id }], () => this.#step(publish, 'new'))
     return true
   }
 
@@ -284,7 +286,7 @@ export class Inbound implements ChannelSink, ConfirmSink {
     if (!isRouted) this.#exchanges.delete(packetId)
     const changes = [{ kind: 'incoming', packetId, text: isRouted ? ROUTED : '' } as const]
     this.#store?.write(changes, () => {
-      this.#repeatable.delete(exchange.serial) // INBOUND-4
+      this.#repeatable.delete(exchange.serial) // No connection repeats a message that is recorded as routed.
       if (!isRouted) this.#report(packetId, outcome, unanswered)
     })
     if (isRouted || this.#store === undefined) this.#report(packetId, outcome, unanswered)
@@ -343,7 +345,8 @@ export class Inbound implements ChannelSink, ConfirmSink {
           const outcome = publish.packetId === 0 ? 'drop' : 'nack'
           if (failure !== undefined) this.#client.session.record(failure.cause, outcome, failure.limit, failure.queue)
           if (!isSafe) this.#answer(publish.packetId, rejection(failure?.limit ?? this.#exceededQuota(publish)))
-          this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered') // INBOUND-1
+          // A retained message is routed only once it is safe in the store.
+          this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered')
           this.#whenStored?.()
         })
       },

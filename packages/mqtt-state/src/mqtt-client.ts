@@ -283,7 +283,7 @@ export class MqttClient implements MqttSession, ClientContext {
   acceptedEarly(): void {
     const successor = { connectedMs: this.connectedMs, endsSession: this.#isCleanStart }
     if (this.ticket !== undefined) this.needsFence = this.node.wills.copyEarlier(this.key, successor)
-    this.#registerWill() // WILL-8
+    this.#registerWill()
   }
 
   discardWill(): void {
@@ -329,7 +329,7 @@ export class MqttClient implements MqttSession, ClientContext {
   #willRefusal({ content }: MqttWill): MqttEnd | undefined {
     const { vhost, user } = this.session
     const { meters } = this.broker
-    const limit = meters.isOn ? meters.checkForced(vhost, user) : undefined // METER-3
+    const limit = meters.isOn ? meters.checkForced(vhost, user) : undefined
     if (limit !== undefined) return { kind: 'willRateLimit', limit }
     return this.node.subscriptionMemory.check(vhost, willBytes(content), 0)
   }

@@ -341,7 +341,7 @@ export class MqttSubscriptions {
     if (this.#replay?.isDone !== false)
       this.#replay = new RetainedReplay(client, client.node, retained.uid, (filter) => this.#byFilter.has(filter))
     snapshots?.lookupBegun()
-    this.#replay.add(replayed, finish) // RETAINED-6
+    this.#replay.add(replayed, finish) // SUBACK follows the lookup, so that later messages arrive only as live ones.
   }
 
   #activate(subscription: GrantedSubscription): void {

@@ -52,7 +52,7 @@ export class DeliveryRate {
     return 1000 / this.#limit.perSecond
   }
 
-  /** RATE-2 */
+  /** Keeps the bucket's tokens, up to the new burst. */
   setLimit(limit: DeliveryRateLimit, nowMs: number): void {
     this.refill(nowMs)
     this.#limit = limit

@@ -88,7 +88,8 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
     if (rate !== undefined && this.#awaitsToken()) rate.limited(nowMs)
     rate?.refill(nowMs)
     if (queue.isPaused) return true
-    if (!this.#succession.complete()) return true // QUEUE-11
+    // A new single active consumer waits until all unacked messages are settled.
+    if (!this.#succession.complete()) return true
     queue.groups?.renewReadBudget()
 
     for (let left = budget; left > 0; ) {

@@ -171,7 +171,7 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     const hasCandidate = this.#roster.groups.hasCandidate || this.selective?.hasCandidate(this.#lastIndex) === true
     return hasCandidate && this.#ready.size > 0 && !this.isHeld
   }
-  /** QUEUE-13 */
+  /** Whether the queue is paused or out of tokens. It then delivers nothing. */
   get isHeld(): boolean {
     return this.isPaused || this.rate?.isExhausted === true
   }

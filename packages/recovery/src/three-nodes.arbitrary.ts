@@ -333,7 +333,7 @@ export class ThreeNodes {
     const announced = this.metadata.member(node.id).incarnation
     return this.#peersOf(node).some(({ disk }) => {
       const { incarnation, block } = disk.peerBlocks[node.id] ?? {}
-      return incarnation >= announced && block > node.disk.syncedBlock // PEERLOG-1, PEERLOG-2
+      return incarnation >= announced && block > node.disk.syncedBlock
     })
   }
 
@@ -433,7 +433,7 @@ export class ThreeNodes {
         ? commonPrefix(disk, leader.disk)
         : disk.log.messages.filter((message) => messages.includes(message))
       if (kept.length < messages.length && disk.log.partial === undefined)
-        node.changeLog({ partial: { lostEpoch: 0, lastWhole: this.#positionOf(node) } }) // POSITION-8
+        node.changeLog({ partial: { lostEpoch: 0, lastWhole: this.#positionOf(node) } })
       if (kept.length < disk.log.messages.length) node.changeLog({ messages: kept, epoch })
 
       const ends = { endIndex: kept.length, confirmableIndex: messages.length }
@@ -457,7 +457,7 @@ export class ThreeNodes {
     return this.#did(`${id} is in sync`)
   }
 
-  /** POSITION-7 */
+  /** The log is whole once its leader has passed the entry that may be from another history. */
   #becomeWhole(node): void {
     const { partial } = node.disk.log
     node.changeLog({ unverified: undefined, partial: partial?.lostEpoch >= this.record.epoch ? partial : undefined })

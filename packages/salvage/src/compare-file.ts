@@ -36,7 +36,7 @@ export async function findStored(
     const promoted = reported.get(uid)
     if (promoted === undefined) return undefined
     const covered = runsBelow(runs, firstUnknownToNewSite(lost, queue, promoted.index, winner))
-    had = runsWithout(covered, promoted.damaged) // PLAN-7
+    had = runsWithout(covered, promoted.damaged) // The new site has lost its damaged messages.
   }
 
   const held = await askStored(peers, queue.leader, { lineage, uid, runs: runsWithout(runs, had) })

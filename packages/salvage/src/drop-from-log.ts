@@ -25,7 +25,8 @@ export async function dropFromLog(options: DropOptions, dropped: NonNullable<Los
     // The notes of another queue with this uid would mislead the winning side's queue.
     const notes = isOtherQueue === true ? forgetNotes(messageLog, uid, queue.notes, () => true) : queue.notes
     const isKept = metadata.queueByUid(uid) !== undefined
-    const noted = isKept ? asPartial(messageLog, uid, { ...queue, notes }, queue.lastEpoch) : { ...queue, notes } // POSITION-2
+    // A log with holes must never count as ahead.
+    const noted = isKept ? asPartial(messageLog, uid, { ...queue, notes }, queue.lastEpoch) : { ...queue, notes }
     const remaining = drop(messageLog, uid, withoutReceivedFrom(uid, noted, from, messageLog), from)
     if (isKept) recovered.set(uid, remaining)
     else {

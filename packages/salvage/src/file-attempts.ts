@@ -29,7 +29,7 @@ export interface SalvagerOptions {
   readonly store: SalvageStore
   readonly crc32: Crc32
   readonly self: NodeId
-  /** SALVAGE-5 */
+  /** With `keep`, every file waits for an operator's decision. */
   readonly mode: 'republish' | 'keep'
   readonly registry: CopyRegistry
   readonly metadata: Pick<MetadataAccess, 'current' | 'propose' | 'request' | 'handle' | 'onEvents' | 'reachable'>
@@ -119,13 +119,13 @@ export class FileAttempts {
     return this.#options.registry.decisionOn(entry.title)?.action
   }
 
-  /** SALVAGE-5 */
+  /** Whether the file is republished or discarded only by an operator's decision. */
   isKept(tracked: TrackedFile): boolean {
     const needsOperator = this.#options.mode === 'keep' || tracked.entry.facts.promotion === 'oldSite'
     return needsOperator && this.decisionOn(tracked) === undefined
   }
 
-  /** SALVAGE-6 */
+  /** Such a file waits for no former leader, and shares its messages with the copies on the nodes that answer. */
   isShared(tracked: TrackedFile): boolean {
     return this.isKept(tracked) || this.decisionOn(tracked) !== undefined
   }
@@ -137,13 +137,13 @@ export class FileAttempts {
     const isAutomatic = !this.isShared(tracked)
     if (this.decisionOn(tracked) === 'discard') return this.#delete(tracked, 'salvage: discarded saved messages')
 
-    // SALVAGE-3, SALVAGE-6
+    // The shares of the copies decide which replica republishes.
     const isCompared = !this.#isExposed(tracked) && (await this.#compare(tracked))
     const duty = await registry.dutyFor(this.#host.copyOf(tracked), { isAutomatic })
     if (duty.kind === 'resolved')
       return this.#delete(tracked, 'salvage: no saved message needs republishing: deleted this copy')
     if (duty.kind === 'waiting') return duty
-    if (isKept) return isCompared && duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' } // SALVAGE-5
+    if (isKept) return isCompared && duty.isCertain ? { kind: 'kept' } : { kind: 'waiting', reason: '' }
 
     const { title, facts } = tracked.entry
     const queue = (await this.#declareIfDecided(tracked)) ?? this.#target(facts)
@@ -161,7 +161,7 @@ export class FileAttempts {
     return this.#republish(tracked, this.#isForced(tracked) ? NO_HORIZON : horizonMs, leaderClock)
   }
 
-  /** DECISION-5 */
+  /** Whether republishing could undo the deletion of a compaction key or a retained topic. */
   needsForce(tracked: TrackedFile): boolean {
     return tracked.reason === MAY_UNDO_DELETION && !this.#isForced(tracked)
   }

@@ -50,7 +50,7 @@ export async function previewFile(options: PreviewOptions): Promise<RepublishPre
       const isExpired = expires && message.arrivalAt(wallMs) + ttlMs <= wallMs
       if (isExpired) preview.expired += 1
 
-      // DECISION-5
+      // Republishing could restore a topic that was cleared after this message.
       const mayBeCleared = horizonMs !== undefined && message.arrivalAt(wallMs) <= horizonMs
       if (mayBeCleared && isForced) preview.mayRestoreKeys = true
       else if (mayBeCleared) preview.reason ||= MAY_UNDO_DELETION

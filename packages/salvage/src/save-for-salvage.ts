@@ -84,7 +84,7 @@ export async function saveForSalvage(options: SaveForSalvageOptions): Promise<Re
   const dropped = history.dropped ?? (await saveQueues(options, history))
   if (history.dropped === undefined) await writeHistory(disk, { ...history, dropped })
 
-  // SAVE-2
+  // The lost history is remembered until the messages have durably left the log.
   await dropFromLog(options, dropped)
   await forgetHistory(disk)
   return recovered
@@ -92,7 +92,7 @@ export async function saveForSalvage(options: SaveForSalvageOptions): Promise<Re
 
 /** The messages of one queue that are saved. */
 interface QueueSave extends QueueToMove, Pick<SalvagePlan, 'keepFrom'> {
-  /** PLAN-7 */
+  /** The messages that the new site has lost to disk damage, although its promoted index covers them. */
   readonly damaged: Runs
   /** Undefined unless the prepared parts of commits are saved too. */
   readonly isUndecided: ((id: string, coordinator: QueueUid) => boolean) | undefined
@@ -132,7 +132,6 @@ async function saveQueues(
   const isMoving = (await store.titles(prefixOf(history, '.'))).size > 0 // Copies would precede the moved messages.
   if (!isMoving && (await tryWriting(copy))) return dropped
 
-  // SAVE-4
   log.warn('salvage: no disk space for a copy of the messages: moving them out of the log in steps')
   if (await tryWriting(() => moveMessages(dependencies, prefixOf(history, '.'), saves).then(copy))) return dropped
   throw new DiskFullError(
@@ -173,7 +172,7 @@ async function planQueues(
     // The two sides can have given one uid to different queues.
     const lost = known.get(uid)
     const sameUid = metadata.queueByUid(uid)
-    if (lost?.isOutdated === true && role === undefined) continue // WIPED-5
+    if (lost?.isOutdated === true && role === undefined) continue
     const isOtherQueue =
       lost?.sharedEpoch === 0 || (lost !== undefined && sameUid !== undefined && !isSameQueue(lost, sameUid))
     const found = isOtherQueue ? undefined : sameUid
@@ -206,7 +205,8 @@ async function planQueues(
         isUndecided: role === 'oldSite' && lost !== undefined ? isUndecided : undefined,
       })
 
-    const dropsSaved = role === 'oldSite' && isReported && !isCountedOn // SAVE-5
+    // A second promotion would otherwise find the messages both in the queue and in a file.
+    const dropsSaved = role === 'oldSite' && isReported && !isCountedOn
     const from = dropsSaved ? await firstAbsentFrom(options, found, queue, plan, unresponsive) : plan.dropFrom
     if (Number.isFinite(from)) dropped.push({ uid, from, isOtherQueue })
   }
@@ -245,7 +245,7 @@ async function promotedQueuesOf(
   return new Map((await Promise.all(answers)).flatMap((indexes) => [...indexes]))
 }
 
-/** PLAN-8 */
+/** After a divergence, only a leader's log shows which messages its queue has never had. */
 async function leaderPositionsOf(options: SaveForSalvageOptions): Promise<ReadonlyMap<QueueUid, LogPosition>> {
   const answers = await Promise.all(otherLeadersOf(options).map(([leader, uids]) => options.askPositions(leader, uids)))
   return new Map(answers.flatMap((positions) => [...positions]))

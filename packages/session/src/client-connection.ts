@@ -167,7 +167,7 @@ export class OpenConnection implements SessionHost {
   inputHandled(bytes: number): void {
     const pendingBytes = this.#transport.pendingInputBytes ?? 0
     if (pendingBytes !== this.#transportInput.bytes) this.#chargeTransportInput(pendingBytes)
-    if (this.session?.isBlocked === true) this.session.holdsPublishes() // ALARM-1
+    if (this.session?.isBlocked === true) this.session.holdsPublishes()
     this.#guard.inputHandled(this)
     if (!this.#broker.turn.scheduler.endInput(this.work)) this.#pauseForTurn()
     this.#broker.turn.handled(bytes)
@@ -228,7 +228,7 @@ export class OpenConnection implements SessionHost {
     if (losesPublishes) this.record('resourceAlarm', 'drop')
     this.#isClosed = true
     this.login.slot?.leave()
-    const isTransportClosed = !this.countsTowardsLimits // FINISH-4
+    const isTransportClosed = !this.countsTowardsLimits
     if (this.session === undefined) done?.()
     else this.session.close(done, isTransportClosed && !this.hasOrderlyEnd)
   }

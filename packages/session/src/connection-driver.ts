@@ -225,7 +225,7 @@ export class ConnectionDriver {
     return this.client.isBlocked || this.#sink.withholdsPublishes === true
   }
 
-  /** FINISH-3 */
+  /** A connection whose client has gone must neither delay other clients nor prolong the alarm. */
   #resolveAlarm(finishing: Finishing, nowMs: number): 'kept' | 'discarded' {
     const { client } = this
     const { hasSuccessor = false } = this.#sink
@@ -253,7 +253,7 @@ export class ConnectionDriver {
 
   #extendDeadline(finishing: Finishing, nowMs: number): void {
     const { finishedWaits, isPaced, isConsuming } = this.client.inputFacts()
-    if (finishing.end === 'lost' && isConsuming) return // FINISH-2
+    if (finishing.end === 'lost' && isConsuming) return // Others wait for a lost consumer's messages.
 
     const hasProgressed = finishedWaits !== finishing.finishedWaits
     const mayWait =

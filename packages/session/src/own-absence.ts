@@ -96,7 +96,7 @@ export class OwnAbsence {
     if (this.#isAbsent) this.#lost.add(connection)
   }
 
-  /** ABSENCE-9 */
+  /** Ends the subscriptions whose permission was revoked during the absence, before the node returns. */
   #recheckPermissions(): void {
     const { generation } = this.#broker.metadata.current.access
     if (generation === this.#checkedGeneration) return

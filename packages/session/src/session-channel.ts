@@ -411,7 +411,6 @@ export class OpenChannel {
   groupsLost(queue: QueueRecord): void {
     const hasConsumers = this.#scope.isOpen && this.consumerCount > 0
     this.#abortWith({ kind: 'groupsReassigned', queue })
-    // RESUME-3
     if (hasConsumers)
       this.#scope.host.closeConnection(`the message groups of queue '${queue.name}' are reassigned`, 'nodeIsolated')
   }

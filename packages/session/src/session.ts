@@ -230,7 +230,7 @@ export class OpenSession implements ChannelHost {
         this.#channelSlots ??= new Set()
         this.#channelSlots.add(slot)
         counters.limitedChannels += 1
-      } else slot.leave() // FINISH-4
+      } else slot.leave() // A connection without a transport counts towards no limit.
       this.channels.add(channel)
       return channel
     }
@@ -250,7 +250,7 @@ export class OpenSession implements ChannelHost {
     )
   }
 
-  /** FINISH-4 */
+  /** The client that needs these places may be the one that ends an alarm. */
   leaveChannelLimits(): void {
     for (const slot of this.#channelSlots ?? []) this.#leaveChannelSlot(slot)
   }
@@ -323,7 +323,7 @@ export class OpenSession implements ChannelHost {
     this.#host.sink.holdInput()
   }
 
-  /** ALARM-1 */
+  /** A blocked connection that also consumes is still read, because only consumers can end an alarm. */
   #staysReadable(): boolean {
     const { account } = this
     const bytes = this.#blockedBytes + account.bytesOf('input')

@@ -56,7 +56,7 @@ export class VhostPressure {
   readonly #raised: Record<AlarmKind, Map<string, RaisedVhostAlarm>> = { memory: new Map(), disk: new Map() }
   /** The vhosts that cause a shortage, including those without an alarm (PRESSURE-5). */
   readonly #causes: Record<AlarmKind, ReadonlySet<string>> = { memory: new Set(), disk: new Set() }
-  /** PRESSURE-4 */
+  /** The alarms of vhosts whose open queues overrun their share. They only block publishers. */
   #overruns = new Map<string, RaisedVhostAlarm>()
 
   constructor(dependencies: VhostPressureDependencies) {
@@ -148,7 +148,8 @@ export class VhostPressure {
       causes.add(vhost)
 
       const raised = before.get(vhost)
-      const canDrain = messageBytes * (raised === undefined ? 1 : CLEAR_FACTOR) >= USE_BYTES_MIN // PRESSURE-5
+      // Blocking publishers frees only the memory of messages.
+      const canDrain = messageBytes * (raised === undefined ? 1 : CLEAR_FACTOR) >= USE_BYTES_MIN
       if (!canDrain && !this.#causes[resource].has(vhost))
         log.warn('vhost is low on memory: reducing its limits for channels and consumers', {
           vhost,

@@ -220,7 +220,7 @@ export class Scenario {
     const messages = []
     const received = (type, flags, body) => {
       types.push(type)
-      if (type === PUBREL) link.acknowledge(PUBCOMP, body.readUInt16BE(0)) // SESSION-5
+      if (type === PUBREL) link.acknowledge(PUBCOMP, body.readUInt16BE(0))
       if (type !== PUBLISH) return
       const topicEnd = 2 + body.readUInt16BE(0)
       const packetIdBytes = (flags & 6) === 0 ? 0 : 2

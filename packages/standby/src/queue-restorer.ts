@@ -108,7 +108,7 @@ export class QueueRestorer {
     else log.warn('no standby replica is available: the queue continues without the lost messages', { vhost, queue })
   }
 
-  /** RESORT-6, RESORT-12 */
+  /** Whether the restore still waits for this standby member. */
   #isAwaited({ standby, restoreCause }: QueueRecord, node: NodeId): boolean {
     const { cluster, clock } = this.#options
     if (cluster.reachable(node)) {

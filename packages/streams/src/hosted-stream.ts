@@ -89,7 +89,8 @@ export class HostedStream {
     this.#withLeader((service) => {
       if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
       else if (message.kind === 'batch' && this.#isDown(from, message)) {
-        const { incarnation, sequence } = message // PRODUCER-4
+        // The publishers of a node that was down may have used these ids again.
+        const { incarnation, sequence } = message
         this.#term?.refused.set(from, message) // The node may return, and continue with later batches.
         this.#node.network.send(from, address, { kind: 'refused', incarnation, sequence, reason: SENDER_IS_DOWN })
       } else service.receive(from, message, bytes)
@@ -159,7 +160,7 @@ export class HostedStream {
     replica.run(open, () => this.#failedToStart(term))
   }
 
-  /** PROMOTED-1 */
+  /** After a forced promotion, the first chunk resets the consumers' positions before anything is served. */
   #serveAfterReset(term: Term, log: StreamLog): void {
     const { record } = this.replica
     if (record === undefined || !isResetDue(this.#node.metadata.current, record, log)) {

@@ -37,7 +37,7 @@ const NO_CHANGE: TrackingEntry = { kind: 'state', name: INTERNAL_STREAM_STATES.p
 /** The most consumers that one log line names. */
 const LOGGED_MAX = 100
 
-/** PROMOTED-2 */
+/** Whether the log has no epoch since the promotion. The reset happens only once. */
 export function isResetDue(metadata: Metadata, record: QueueRecord, log: StreamLog): boolean {
   const { lastChange } = metadata.sites
   if (lastChange === undefined || lastChange.isPlanned) return false
@@ -61,7 +61,7 @@ export async function resetPositions(
   isWanted: () => boolean,
 ): Promise<void> {
   const { current: metadata } = node.metadata
-  if (log.endIndex === 0) await log.markVerified() // STREAM-9
+  if (log.endIndex === 0) await log.markVerified()
   const released = await log.trackingAt(node.released.indexIn(record.uid, log))
   if (!isWanted()) return
 
@@ -70,7 +70,8 @@ export async function resetPositions(
   const builder = new ChunkBuilder()
   for (const entry of [NO_CHANGE, ...entries]) builder.track(entry)
   const initialOffset = initialOffsetOf(record)
-  builder.track(offsetFloorEntry(log, metadata.sites, 'promotion', initialOffset)) // OFFSETGAP-1
+  // The floor is above every offset that the former leader can have used.
+  builder.track(offsetFloorEntry(log, metadata.sites, 'promotion', initialOffset))
   log.append(builder, epochIdOf(record))
 
   const offsets = entries.filter(({ kind }) => kind === 'offset').length
@@ -99,7 +100,8 @@ export function resetEntries(
     const group = name.slice(GROUP_STATE_PREFIX.length)
     const [before, now] = [groupState(released, name), groupState(current, name)]
     const hadPosition = offsets.has(group) || before?.isAtStart === true
-    const start = hadPosition ? undefined : now?.start // PROMOTED-4
+    // Without a position, a group that starts at the end would skip messages.
+    const start = hadPosition ? undefined : now?.start
     if (start !== undefined && start > 0) offsets.set(group, BigInt(start - 1))
 
     const state: GroupState = {
@@ -114,7 +116,7 @@ export function resetEntries(
     states.set(name, JSON.stringify(state))
   }
 
-  // PROMOTED-5
+  // A newer offset returns to the start of the log, because its consumer's start is unknown.
   for (const name of firstOffset > 0 ? current.offsets.keys() : []) {
     const hasPosition = offsets.has(name) || groupState({ states }, GROUP_STATE_PREFIX + name)?.isAtStart === true
     if (!hasPosition) offsets.set(name, BigInt(firstOffset - 1))
@@ -137,7 +139,7 @@ function isDeletedOffset({ kind, name, value }: TrackingEntry, { states }: Strea
   return kind === 'offset' && value === undefined && !states.has(GROUP_STATE_PREFIX + name)
 }
 
-/** PROMOTED-3 */
+/** All other entries describe the messages of this log, and stay. */
 function isConsumerState(name: string): boolean {
   const isSettlement = name.startsWith(INTERNAL_STREAM_STATES.preparedCommit)
   return name.startsWith(GROUP_STATE_PREFIX) || isSettlement || name === PARENT_END_STATE

@@ -348,7 +348,10 @@ export class StreamDirectory implements StreamPlugin {
     return body.incarnation > (this.#removedNodes.get(peer) ?? -1)
   }
 
-  /** GROUP-7 */
+  /**
+   * Messages wait until this node has applied their sender's return, so that its absence takes nothing from a new
+   * member.
+   */
   #isAfterUnknownReturn(peer: NodeId, { body }: Envelope): boolean {
     const member = this.#node.metadata.current.member(peer)
     if (body.kind !== 'toCoordinator' || body.sender === undefined || member === undefined) return false

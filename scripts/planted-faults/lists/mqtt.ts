@@ -220,7 +220,7 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     name: 'mqtt/a-reconnect-keeps-the-copy-of-a-will',
     rules: ['WILL-1'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
-    original: 'this.#copies.discardHeld(key) // WILL-1',
+    original: 'this.#copies.discardHeld(key)',
     faulty: '',
     test: 'packages/mqtt/src/cluster.test.ts',
   },

@@ -376,7 +376,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/diverged-log-is-not-recorded',
     rules: ['DIVERGED-1'],
     file: 'packages/streams/src/salvage/diverged-streams.ts',
-    original: 'await diverged.#writeLogs() // DIVERGED-1',
+    original: 'await diverged.#writeLogs()',
     faulty: '',
     test: 'packages/streams/src/stream-replication.test.ts',
   },

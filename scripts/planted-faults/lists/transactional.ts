@@ -157,7 +157,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
       'if (all.acks.length === 0) all.acks.push(...acks)',
     ],
     'groups-answer-their-members-early': [
-      'else for (const { done } of members) done(outcome) // GROUPED-8\n    })',
+      'else for (const { done } of members) done(outcome)\n    })',
       "else if (!isGroup) first.done(outcome)\n    })\n    if (isGroup) for (const { done } of members) this.#dependencies.timers.soon(() => done({ kind: 'committed' }))",
       'GROUPED-8',
     ],
@@ -175,7 +175,7 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
     'groups-two-removals-of-one-message': ['[...removals].some(isRemoved)', 'false', 'GROUPED-5'],
     'groups-share-a-rollback': ["isGroup && outcome.kind === 'rolledBack'", 'false', 'GROUPED-3'],
     'groups-are-repeated-in-doubt': [
-      "const mayRepeat = isGroup && outcome.kind === 'rolledBack' // GROUPED-3, GROUPED-4\n      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN)",
+      "const mayRepeat = isGroup && outcome.kind === 'rolledBack'\n      if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN)",
       "if (isGroup && outcome.kind !== 'committed')",
       'GROUPED-4',
     ],
@@ -196,11 +196,11 @@ export const TRANSACTIONAL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, GROUP_TEST, {
     'prepares-for-a-former-member': ["if (!isHolder) return 'reassigned'", '', 'SETTLE-1'],
-    'forgets-a-commit-of-one-stream': ['this.#apply(settlements) // SETTLE-5', '', 'SETTLE-5'],
+    'forgets-a-commit-of-one-stream': ['this.#apply(settlements)', '', 'SETTLE-5'],
     'overrides-a-rewind': ['settlements.length === entry.part.settlements.length', 'true', 'SETTLE-4'],
   }),
   ...faultsIn('commits', `${GROUPS}/prepared-settlements.ts`, `${GROUPS}/prepared-settlements.test.ts`, {
-    'a-stream-answers-without-a-write': ['this.#end(name) // SETTLE-3', 'if (part) this.#end(name)', 'SETTLE-3'],
+    'a-stream-answers-without-a-write': ['\n    this.#end(name)', '\n    if (part) this.#end(name)', 'SETTLE-3'],
   }),
   {
     name: 'transactional/forgets-a-decision-before-its-messages',

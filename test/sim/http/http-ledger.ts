@@ -99,7 +99,7 @@ export class HttpLedger {
     this.#messages.get(id).isGone = true
   }
 
-  /** SIM-HTTP-1 */
+  /** The confirmed messages that no client has acknowledged or rejected. */
   owed(): readonly string[] {
     return [...this.#messages.owed().keys()]
   }

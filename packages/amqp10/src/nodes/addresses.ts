@@ -69,7 +69,8 @@ export function percentDecoded(part: string): string {
 /** A prefix takes precedence over the capability of the terminus. */
 function parseName(text: string, isTopic: boolean, known: KnownNames): Address {
   const bare: PrefixedName = isTopic ? { kind: 'topic', name: text } : { kind: 'queue', name: unescaped(text) }
-  const prefixed = !isTopic && known.hasQueue(bare.name) ? undefined : splitPrefix(text) // ACTIVEMQ-1
+  // An existing queue keeps its literal name, so that its clients and messages stay together.
+  const prefixed = !isTopic && known.hasQueue(bare.name) ? undefined : splitPrefix(text)
   const named = prefixed ?? bare
 
   // RabbitMQ has no bare names for topics, so a list can only be meant as one.

@@ -232,7 +232,8 @@ export class BackupService {
     const { broker, clock, metadata } = this.dependencies
     const { directory } = broker
     const sink = directory.restoreSink(uid)
-    if (sink === undefined || !metadata.isStored(uid)) return undefined // DRIVER-8
+    // A restart would discard the messages of a queue whose definition is not stored yet.
+    if (sink === undefined || !metadata.isStored(uid)) return undefined
     const retained =
       sink.queue.record.name === MQTT_RETAINED_QUEUE ? this.dependencies.retained.indexOf(uid) : undefined
     const transactions = broker.transactions.of(uid)

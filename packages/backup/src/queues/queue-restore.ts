@@ -89,7 +89,8 @@ export class QueueRestore {
    */
   async write(first: number, entries: readonly MessageEntry[]): Promise<QueueWrite | undefined> {
     if (this.#merge !== undefined && !(await this.#merge.catchUp())) return undefined
-    while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined // RESTORE-2
+    // No batch begins before the previous one is safe.
+    while (parseProgress(this.#text).count > 0) if (!(await this.#finishBatch())) return undefined
     const queue = this.#queue
     if (queue.isClosed || isBelowMinimum(queue.record) || this.#dependencies.transactions?.isLoaded === false) {
       return undefined
@@ -104,7 +105,7 @@ export class QueueRestore {
     if (isOutdated === undefined) return undefined
     const batch = missing.map((entry) => (entry.record !== undefined && isOutdated(entry.record) ? NO_ENTRY : entry))
     const outdated = batch.filter((entry) => entry === NO_ENTRY).length
-    const hold = this.#sink.withholdBatch() // RESTORE-4
+    const hold = this.#sink.withholdBatch() // A delivery before the batch is safe could be repeated after a failover.
     try {
       this.#addBatch(done, batch)
       return (await this.#finishBatch()) ? { skipped, outdated } : undefined
@@ -120,7 +121,8 @@ export class QueueRestore {
   #addBatch(done: number, entries: readonly MessageEntry[]): void {
     const queue = this.#queue
     const first = queue.nextIndex
-    queue.note(this.#key, progressText({ done, first, count: entries.length })) // RESTORE-1
+    // The note precedes the messages, so that a later leader can tell how much of the batch it has.
+    queue.note(this.#key, progressText({ done, first, count: entries.length }))
     try {
       for (const entry of entries) this.#add(entry)
     } catch (error) {

@@ -112,7 +112,8 @@ export class StreamRestore {
       skipped -= chunkRecords(chunk)
       for (const entry = new EntryCursor().open(chunk); entry.next(); ) this.#builder.copyEntry(entry)
       this.#track(`${chunkEndOffset(chunk)} ${isMoved ? 'moved' : 'same'}`)
-      const offset = isMoved ? nextOffsetOf(leader.log) : chunkFirstOffset(chunk) // OFFSETGAP-1
+      // The next offset can be above the log's end after a promotion.
+      const offset = isMoved ? nextOffsetOf(leader.log) : chunkFirstOffset(chunk)
       if (isMoved && offset > leader.log.endOffset) this.#builder.track(gapEntry(leader.log))
       leader.appendRestored(this.#builder, offset, chunkTimeMs(chunk))
     }
@@ -138,7 +139,8 @@ export class StreamRestore {
       for (const pair of offsets) restore('offset', pair)
       for (const [name, text] of states) {
         if (name.startsWith(FORGOTTEN_PAGE_PREFIX)) {
-          builder.track({ kind: 'state', name, value: mergeForgotten(tracking.states.get(name), text) }) // FORGOTTEN-1
+          // Merging keeps every name that either side has forgotten.
+          builder.track({ kind: 'state', name, value: mergeForgotten(tracking.states.get(name), text) })
           continue
         }
         // Only an edited file has a prepared part, which the stream's leader would read without validating it.

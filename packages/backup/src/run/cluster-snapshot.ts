@@ -63,7 +63,8 @@ export class ClusterSnapshot {
     if (unopened !== undefined) return unopened
     this.#renewLater('seal')
     const streams = reachable.filter(isStream)
-    await this.#sealStreams(streams, maySkip !== undefined) // SNAPSHOT-5
+    // Sealing the streams again includes the results of every acknowledged stream message.
+    await this.#sealStreams(streams, maySkip !== undefined)
     if (streams.some(({ uid }) => this.#timedOutStreams.has(uid))) return STREAM_TIMED_OUT
     await inGroups([...new Set(reachable.map(({ vhost }) => vhost))], async (vhost) => {
       const commits = cluster.metadata.queue(vhost, COMMIT_QUEUE)

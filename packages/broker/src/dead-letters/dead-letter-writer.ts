@@ -215,7 +215,7 @@ export class DeadLetterWriter {
     return false
   }
 
-  /** DEADLETTER-4 */
+  /** Records the waiting messages for the next leader, but only while dead-lettering is blocked. */
   #recordIfBlocked(): void {
     if (this.#isClosed || this.#endings.table.size === 0) return
     if (this.blockedCount === 0) {
@@ -235,7 +235,8 @@ export class DeadLetterWriter {
         this.#blocked.after(lastTurn, max),
       ),
     )
-    const recorded = messages.filter(({ index }) => !this.#endings.isRevocable(index)) // EXPIRY-8
+    // A message that has expired only with its queue is ready again for the next leader.
+    const recorded = messages.filter(({ index }) => !this.#endings.isRevocable(index))
     this.#notes.add(recorded)
     if (recorded.length < messages.length) this.#notes.skipTo(present(messages.at(-1)).turn)
     if (messages.length === RECORDED_AT_ONCE) this.#source.scheduleFlush()
@@ -375,7 +376,7 @@ export class DeadLetterWriter {
     dead.wasBlocked = true
     dead.assigned = this.#shared(dead.assigned)
     this.#wereBlockedCount += 1
-    this.#source.scheduleFlush() // DEADLETTER-4
+    this.#source.scheduleFlush() // The flush records the blocked messages for the next leader.
   }
 
   #shared(queues: readonly QueueUid[]): readonly QueueUid[] {
@@ -436,7 +437,7 @@ export class DeadLetterWriter {
     return ending === 'expired' && expiryStrategyOf(this.#source.record) === 'dead-letter'
   }
 
-  /** EXPIRY-8 */
+  /** A message that has expired only with its queue becomes ready again if the queue no longer dead-letters it. */
   #isExpiryRevoked(dead: DeadMessage): boolean {
     if (!this.#endings.isRevocable(dead.index)) return false
     return !this.#needsTarget(dead) || this.#source.record.settings.deadLetterExchange === undefined
@@ -456,14 +457,14 @@ export class DeadLetterWriter {
     this.#source.scheduleFlush()
   }
 
-  /** DEADLETTER-3 */
+  /** Sends a message without a target to the retention queue. */
   #retain(dead: DeadMessage): void {
     this.#unroutable.add(dead.index)
     if (!this.#endings.scheduleRetry(dead.index, dead.ending, dead.turn)) this.#leave(dead)
     this.#source.scheduleFlush()
   }
 
-  /** DEADLETTER-3 */
+  /** Keeps a message without a target until it has one. */
   #postpone(dead: DeadMessage): void {
     this.#endings.lacksTarget = true
     this.#refused.add(dead.index)
@@ -471,7 +472,7 @@ export class DeadLetterWriter {
     if (this.#isPausing || this.#postponed.length > POSTPONED_MAX) {
       for (const each of this.#postponed.splice(0)) this.#repeat(each)
     } else if (this.#postponed.length === 1) {
-      this.#source.scheduleFlush() // DEADLETTER-4
+      this.#source.scheduleFlush() // The flush records the blocked messages for the next leader.
       this.#dependencies.timers.after(RETRY_MS, () => this.#isClosed || this.#retryPostponed())
     }
   }
@@ -488,7 +489,7 @@ export class DeadLetterWriter {
     if (this.#endings.scheduleRetry(index, ending, turn)) this.#refused.add(index)
     else this.#leave(dead)
     if (this.#isPausing) return
-    this.#source.scheduleFlush() // DEADLETTER-4
+    this.#source.scheduleFlush() // The flush records the blocked messages for the next leader.
     this.#isPausing = true
     this.#dependencies.timers.after(RETRY_MS, () => {
       this.#isPausing = this.#isClosed

@@ -35,6 +35,7 @@ export class ReusedIndexes {
   removeFrom(runs: IndexRuns): IndexRuns {
     const reused = new IndexRuns(Float64Array.of(this.#first), Float64Array.of(this.#last - this.#first + 1))
     const trusted = runs.without(reused)
-    return trusted.total === 0 && runs.total > 0 ? IndexRuns.of([0]) : trusted // REUSE-3
+    // A leader would take a mirror that reports nothing for a new one. No message has the index 0.
+    return trusted.total === 0 && runs.total > 0 ? IndexRuns.of([0]) : trusted
   }
 }

@@ -84,7 +84,7 @@ function parsePage(text = ''): Page {
   return { digestLength, digests }
 }
 
-/** FORGOTTEN-1 */
+/** Drops no name: a full page shortens its digests instead. */
 function unite(one: Page, other: Page): string {
   const all = [...one.digests, ...other.digests]
   for (let length = Math.min(one.digestLength, other.digestLength); ; length -= 1) {

@@ -130,7 +130,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
   #numbered: RewriteBuffer | undefined = undefined
   /** The number of unconfirmed publishes by queue; no entry for none. */
   readonly #partCounts = new Map<QueueUid, number>()
-  /** INTERNAL-1 */
+  /** By vhost, the message that is being sent in slices. No later message of that vhost overtakes it. */
   readonly #unsent = new Map<VhostName, { readonly publish: Publish<Message>; readonly parts: UnsentParts }>()
   #freshUntilMs = Number.NEGATIVE_INFINITY
   /** The unroutable messages, until a barrier shows that the metadata is current. */
@@ -343,7 +343,7 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
     if (toStream === undefined) this.#prepareFor(record, publish.message, source, start, end, hasNumber)
     else {
       takeContent(this.#message, source, start, end)
-      this.#message.markAsCommitted() // QUOTA-2
+      this.#message.markAsCommitted() // A message in transit must not wait for the quota that it takes itself.
     }
     if (publish.message.isDeadLetter === true && isPipelined) this.#message.markAsPipelined()
     const gate = this.#window.send({ publish, queue: record.uid }, end - start, this.#message, dispatch)
@@ -371,7 +371,8 @@ export class InternalPublisher<Message extends Publication = OutgoingMessage> {
       takeContent(message, writer.buffer, 0, writer.length)
     }
     if (number !== undefined) message.markAsCommitted()
-    if (publication.isPersistent === true) message.persist() // PRESERVE-1
+    // A message that its queue has synced is synced by its targets too.
+    if (publication.isPersistent === true) message.persist()
     if (ttlLeftMs !== undefined && ttlLeftMs < message.ttlMs) message.limitTo(ttlLeftMs)
     if (isDelayQueue(queue.name)) message.limitTo(this.#options.delayFor(headers ?? acceptedHeaders(source, start)))
     if (ttlMs !== undefined) message.limitTo(ttlMs)

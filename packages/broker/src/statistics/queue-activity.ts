@@ -78,7 +78,7 @@ export class QueueActivity {
     return this.#queues.get(uid) ?? noActivity(this.#sinceMs)
   }
 
-  /** ACTIVITY-2 */
+  /** Durations come from the monotonic clock, so that a step of the wall clock makes no queue look abandoned. */
   report({ sinceMs, publishedMs, deliveredMs }: ActivityTimes, clock: Clock): ActivityReport {
     const nowMs = clock.nowMs()
     const offsetMs = clock.wallMs() - nowMs

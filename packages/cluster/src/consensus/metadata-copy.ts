@@ -80,7 +80,8 @@ export class MetadataCopy {
   }
 
   get appliedIndex(): number {
-    return this.#metadata.unfinished === undefined ? this.#appliedIndex : this.#metadata.appliedIndex // SLICED-3
+    // A command counts as applied only after its last slice.
+    return this.#metadata.unfinished === undefined ? this.#appliedIndex : this.#metadata.appliedIndex
   }
 
   onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {

@@ -256,7 +256,8 @@ export class MetadataReplica {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
-    const isForced = how.takesOver === true || how.promotesSite === true // PROMOTE-4
+    // A forced start keeps its uncommitted entries, which replicas may have seen.
+    const isForced = how.takesOver === true || how.promotesSite === true
     const lastKept = isForced || this.#isInEveryMajority() ? this.node.lastIndex : this.node.commitIndex
     const { voters, learners } = this.node.configurationAt(lastKept)
     const others = [...voters, ...learners].filter((id) => id !== self.id && !forgotten.includes(id as NodeId))
@@ -379,7 +380,8 @@ export class MetadataReplica {
         this.#barrier.advance(this.#options.clock.nowMs())
       },
       batchScale: () => Math.min(BATCH_SCALE_MAX, 1 + Math.floor(this.metadata.queueCount / QUEUES_PER_BATCH_SCALE)),
-      storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true, // LEARNER-3
+      // A start without a leader must not have older metadata than the message log.
+      storesCommitFirst: () => this.metadata.member(this.#options.self.id)?.isStandby === true,
       mayWriteBehind: this.#options.mayWriteBehind,
       setAheadOfStore: (isAhead) => this.storeProgress.setAhead(isAhead),
       beginRestore: (snapshot) => this.#copy.beginRestore(snapshot, () => this.#restored()),
@@ -407,7 +409,8 @@ export class MetadataReplica {
     const { proposer, sequence, command } = made.proposal
     if (events.some(isOfMembers)) this.#options.membersChanged()
     this.#endSlice()
-    if (this.metadata.unfinished !== undefined) return events.length // SLICED-3
+    // A command counts as applied only after its last slice.
+    if (this.metadata.unfinished !== undefined) return events.length
 
     const pending = this.#book.take(proposer, sequence)
     this.visibility.applied(entry.index, command.kind, pending && this.#answerTo(pending, outcome))

@@ -185,7 +185,7 @@ export class RaftDriver {
     if (ready !== undefined) this.#apply(ready, 0)
   }
 
-  /** DRIVER-7 */
+  /** A follower whose store waits for disk space continues without it, so that it keeps serving clients. */
   #writeBehind(): void {
     const ready = this.#writing
     const { role } = this.#node

@@ -63,7 +63,7 @@ export class StoreProgress implements StoreCheckpoints {
     this.next += 1
   }
 
-  /** STOREPROGRESS-1 */
+  /** Measures the progress in checkpoints, because under a steady flow of changes the store never catches up. */
   tick(nowMs: number, writes: WritesBehind): void {
     if (this.#last === undefined) return
     if (this.#pending !== undefined) {

@@ -38,7 +38,7 @@ interface History {
   readonly deservedAtMs: Record<Demotion, number>
 }
 
-/** HEALTH-4 */
+/** A demotion lasts for a time without the fault, which doubles with each relapse. */
 function isHeld({ count, deservedAtMs }: History, demotion: Demotion, nowMs: number): boolean {
   return nowMs - deservedAtMs[demotion] < HOLD_MS[demotion] * 2 ** Math.min(count - 1, DOUBLINGS_MAX)
 }
@@ -75,12 +75,15 @@ export class Demotions {
       const next = history === undefined ? deserved : this.#next(member, deserved, history, nowMs)
       const successor = member.id === self.id ? this.#successor(deserved) : undefined
       if (successor !== undefined)
-        this.#transfer(successor, nowMs) // HEALTH-3
+        this.#transfer(successor, nowMs) // A Raft leader hands over before it is demoted.
       else if (next !== member.demotion) this.#propose(member, next)
     }
   }
 
-  /** HEALTH-6 */
+  /**
+   * Whether the delay has only followed the load from a demoted member. Another demotion would move leaders in a
+   * circle.
+   */
   #isOverloaded({ id, demotion }: MemberRecord, nowMs: number): boolean {
     const wasOverloaded = this.#overloadedAtMs.has(id)
     if ((this.#histories.size === 0 && !wasOverloaded) || demotion !== undefined) return false
@@ -129,7 +132,7 @@ export class Demotions {
 
     const report = this.#health.reportOf(id)
     if (report === undefined || isHanging(report)) return demotion
-    if (faultOf(report) === NO_FAULT && this.#health.isNeeded(id)) return undefined // HEALTH-5
+    if (faultOf(report) === NO_FAULT && this.#health.isNeeded(id)) return undefined
 
     if (isHeld(history, demotion, nowMs)) return demotion
     return demotion === 'hung' ? 'slow' : undefined

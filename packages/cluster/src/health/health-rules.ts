@@ -82,7 +82,7 @@ export function lacksCpuToo(suspect: HealthReport, other: HealthReport, groupSiz
   return other.cpuQuotaMs / groupSize < suspect.cpuUsedMs * WITNESS_FACTOR
 }
 
-/** HEALTH-1 */
+/** Whether enough healthy voters are faster. Single nodes, pairs and uniformly slow clusters demote nobody. */
 export function areEnough(witnessCount: number, voterCount: number): boolean {
   return witnessCount >= WITNESSES_MIN && witnessCount * 2 > voterCount
 }

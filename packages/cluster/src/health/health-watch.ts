@@ -86,7 +86,8 @@ export class HealthWatch implements OwnDisk {
     const report = this.reportOf(node)
     const isDemoted = this.#host.metadata.member(node)?.demotion !== undefined
     const fault = faultOf(report)
-    const isOnlyLate = fault === NO_FAULT && !isDemoted && report !== undefined && this.#isLate(node) // HEALTH-7
+    // A demoted node is late while it catches up, which is not the fault of its link.
+    const isOnlyLate = fault === NO_FAULT && !isDemoted && report !== undefined && this.#isLate(node)
     return {
       ...(isOnlyLate ? causeOfLateness(report) : fault),
       isDemoted,

@@ -49,7 +49,9 @@ export class Absences {
     }
   }
 
-  /** ABSENCE-7 */
+  /**
+   * Counts from the moment at which this node applied the declaration, so that no restart or stall shortens the wait.
+   */
   isOverdue(member: MemberRecord): boolean {
     const elapsedMs = this.#absenceOf(member)?.elapsedMs ?? 0
     const isBack = this.#host.vitals(member.id) !== undefined

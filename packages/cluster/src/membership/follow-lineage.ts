@@ -45,7 +45,8 @@ export function mayFollow(metadata: Metadata, id: NodeId, lineage: Lineage, posi
   const parent = metadata.lineages.at(-2)?.lineage ?? FOUNDING_LINEAGE
   if (later === undefined || parent !== lineage || position.commitIndex >= later.since) return false
 
-  const hasStayed = member.running && groupNodes(metadata, later.node).includes(id) // LINEAGE-3
+  // The nodes of a group follow their first node without a restart.
+  const hasStayed = member.running && groupNodes(metadata, later.node).includes(id)
   const isForced = later.apart === undefined
   if (!hasStayed && (isForced || !mayMemberReturn(member))) return false
   if (!hasStayed && metadata.queuesNotAlone().some((queue) => mayHaveLostMessages(queue, id))) return false

@@ -105,7 +105,7 @@ export class IntactMajority {
     if (voters.length === 1 && voters[0] === node.id && node.leader === undefined) node.campaign()
   }
 
-  /** MAJORITY-3 */
+  /** A node whose log has diverged from the majority's adopts their history, like the losing side of a partition. */
   #rejoinIfDiverged(): void {
     const { self, lineage, promotions, log, mismatch, historyOf, peers } = this.#host
     const discNodes = this.#discNodes()

@@ -74,7 +74,7 @@ export class LeaderDuties {
     this.checkMembers()
     for (const member of metadata.members()) if (member.id !== self.id) this.#promote(member)
     if (this.#host.standbyVoters().length > 0) this.#voteHandover.tick()
-    else this.#restoreVote() // VOTES-2
+    else this.#restoreVote() // No stopped node gains a vote while a standby member has one.
     this.#removeOrphan()
     this.#settleDefinitions()
     this.#yieldIfDiskFull()
@@ -180,7 +180,8 @@ export class LeaderDuties {
   /** MERGE-4. A promotion keeps all stored entries (PROMOTE-4), so the member need not have applied them. */
   #sharedWithStandby({ id, incarnation }: MemberRecord): number {
     const { node, detector, canReach, isStoreBehind } = this.#host
-    const hasMerged = detector.incarnation(id) === incarnation // LEARNER-6
+    // A member records its start only after it has merged its definitions.
+    const hasMerged = detector.incarnation(id) === incarnation
     return canReach(id) && hasMerged && !isStoreBehind(id) ? (node.progress(id)?.matchIndex ?? 0) : 0
   }
 
@@ -210,7 +211,7 @@ export class LeaderDuties {
     this.#declare(mayReturn ? 'nodeUnreachable' : 'nodeDown', member)
   }
 
-  /** LINEAGE-3 */
+  /** Whether the member belongs to a node group that is about to follow its first node into this lineage. */
   #awaitsFollower(id: NodeId): boolean {
     const { lineage, clock, metadata } = this.#host
     if (!isAboutToFollow(this.#host, id)) return false
@@ -268,7 +269,7 @@ export class LeaderDuties {
       .map(({ id, incarnation }) => ({ node: id, incarnation }))
   }
 
-  /** SPLIT-1 */
+  /** Records that a disc member may continue in another lineage, before it is declared down. */
   #recordPossibleSplit(member: MemberRecord): void {
     if (member.role !== 'disc' || !this.#startsLineages()) return
     this.#host.propose(possibleSplitRecord(member), (outcome) => {

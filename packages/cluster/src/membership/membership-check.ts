@@ -44,7 +44,8 @@ export class MembershipCheck {
       const answer = MEMBERSHIP.answer.decode(response.value.payload)
       if (!answer.ok || answer.value.kind === 'unknown') return
       this.#host.promotions.learn(answer.value)
-      if (this.#host.promotions.leadOf(answer.value) !== 0) return // PROMOTE-6
+      // Between lineages with unequal promotions, only the promotions decide.
+      if (this.#host.promotions.leadOf(answer.value) !== 0) return
       if (this.#host.isInOtherCluster(peer.id)) return
       // Between two sides that have leaders, `PartitionMerge` decides whether the removed side stops.
       if (this.#host.hasLeader() && this.#host.isInOtherLineage(peer.id)) return

@@ -206,7 +206,7 @@ export class MembershipCoordinator {
       this.#host.propose({ kind: 'setParameter', ...record, value: 'true' }, () => {
         replacing.isPending = false
       })
-      return 'again' // WIPED-4
+      return 'again' // The replacement is recorded before the removal, so that any later leader restores the replicas.
     }
     const emptiedQueues = metadata.leaderCount(id) // WIPED-2: every other queue has another leader.
     replacing.isPending = this.#host.proposeConfiguration(
@@ -299,7 +299,7 @@ export class MembershipCoordinator {
       const kind = this.#kindOf(id)
       if (kind === 'unknown') return unavailable(answer, PARTITIONED_TEXT)
       if (wasReplaced(metadata, id) && !question.isRunning)
-        return unavailable(answer, 'a replaced member must join first') // WIPED-5
+        return unavailable(answer, 'a replaced member must join first')
       const lineages = metadata.lineages.map(({ lineage, since }) => ({ lineage, since }))
       const history = { lineages, promotions: this.#host.promotions.reported.promotions }
       if (kind === 'stranger') return this.#reply<RejoinAnswer>(answer, { kind, ...history })

@@ -88,11 +88,12 @@ export class OwnStanding {
     // LEARNER-5. A snapshot can skip two changes, after which the role is the same but every queue has moved.
     const hasSiteChanged = metadata.sites.lastChange?.begunAt !== this.#siteChangedAt
     const command = metadata.unfinished?.command
-    const isBeingRemoved = command?.kind === 'removeMember' && command.id === id // SLICED-8
+    // A member is down during its own removal, which is no failure.
+    const isBeingRemoved = command?.kind === 'removeMember' && command.id === id
     if (record === undefined || isBeingRemoved) this.declareDown('removed')
     else if (hasSiteChanged) this.declareDown('siteChanged')
     else if (this.#isStandby && record.incarnation > incarnation)
-      this.declareDown('down') // RESTORED-1
+      this.declareDown('down') // The metadata has a later incarnation, so this data directory is an older copy.
     else if (this.isAnnounced && !(isMemberLive(record) && record.incarnation === incarnation)) this.declareDown('down')
   }
 

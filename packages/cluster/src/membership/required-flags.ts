@@ -81,7 +81,7 @@ export class RequiredFlags {
     }
   }
 
-  /** REQUIRED-2 */
+  /** Enables the flags once every member runs this release, because a downgrade is then impossible. */
   #enable(nodes: readonly NodeId[]): void {
     const { metadata, log, propose } = this.#host
     const missing = this.#missing()

@@ -143,7 +143,8 @@ export class StartUp {
       this.#unanswered.clear()
       this.#host.learned(answer.value.members)
     }
-    const isUnrelated = from.id !== peer.id && from.name !== peer.name // STARTUP-1
+    // Another node may have been given the peer's address, as happens to pods.
+    const isUnrelated = from.id !== peer.id && from.name !== peer.name
     if (answer.value.kind !== 'stranger' || isUnrelated) return
     // Only the member itself can speak for this cluster, unless all peers have been replaced.
     if (from.id !== peer.id) this.#replaced.add(peer.id)

@@ -173,7 +173,7 @@ export class PartitionMerge {
     if (nowMs < this.#roundAtMs) return
     if (host.promotions.isOutranked) {
       this.#roundAtMs = nowMs + PROMOTED_ROUND_MS
-      this.#askToJoin(promotedPeers(host)) // PROMOTE-6
+      this.#askToJoin(promotedPeers(host))
       return
     }
 
@@ -348,7 +348,7 @@ export class PartitionMerge {
       if (answer === undefined || this.#isOver || answer.kind === 'unavailable') return
       if (answer.kind === 'come' && answer.lineage === host.lineage) return
       const lead = host.promotions.leadOf(answer)
-      if (lead < 0) return // PROMOTE-6
+      if (lead < 0) return // A node never joins a lineage with fewer promotions.
       if (lead > 0) return this.#joinPromoted(other, answer)
 
       // A node that does not belong to this cluster would also answer 'stranger'.
@@ -362,7 +362,7 @@ export class PartitionMerge {
     })
   }
 
-  /** PROMOTE-6 */
+  /** Joins a lineage with more promotions at once, whatever this side has changed. */
   #joinPromoted(asked: Peer, answer: RejoinVerdict): void {
     if (answer.kind === 'come') this.#follow(answer, answer)
     else this.#handleNotListed(asked, answer)
@@ -410,7 +410,7 @@ export class PartitionMerge {
    */
   #handleNotListed(asked: Peer, rejoinAnswer: RejoinVerdict): void {
     const host = this.#host
-    const isPromoted = host.promotions.leadOf(rejoinAnswer) > 0 // PROMOTE-6
+    const isPromoted = host.promotions.leadOf(rejoinAnswer) > 0
     const joined = isPromoted ? host.metadata.joinOf(host.self.id) : host.metadata.recentJoinOf(host.self.id)
     if (joined === undefined) {
       this.#isOver = true

@@ -153,7 +153,8 @@ export class PartitionMonitor {
   #startOwnLineage(): void {
     const host = this.#host
     if (!this.#policy.isCutOff) return
-    if (host.standbyVoters().length > 0) return // VOTES-2
+    // The old voters restart at different times, which would look like a partition.
+    if (host.standbyVoters().length > 0) return
     const lineage = drawLineage(host.random, host.metadata.lineages)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })
     host.startOwnLineage(lineage, this.#apart())

@@ -59,7 +59,7 @@ export class PartitionPolicy {
       handling.kind === 'pauseIfAllDown'
         ? isOver(this.#unlistedSinceMs, SETTLE_MS, nowMs)
         : handling.kind === 'pauseMinority' && this.#isCutOff
-    if (mustPause || view.isOutranked) return this.#turnTo(true) // PROMOTE-1
+    if (mustPause || view.isOutranked) return this.#turnTo(true)
     if (this.#isPaused) {
       // Resuming needs a leader, because the other nodes may have continued without this one.
       const mayResume = handling.kind === 'pauseIfAllDown' ? this.#unlistedSinceMs === undefined : view.hasLeader

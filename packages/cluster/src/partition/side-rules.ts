@@ -76,7 +76,8 @@ export function peersInOtherLineages(host: ClusterHost): readonly Peer[] {
   return host.peers().filter(({ id }) => {
     const vitals = host.vitals(id)
     if (vitals === undefined || vitals.lineage === host.lineage) return false
-    if (host.promotions.leadOf(vitals) !== 0) return false // PROMOTE-6
+    // Between lineages with unequal promotions, only the promotions decide.
+    if (host.promotions.leadOf(vitals) !== 0) return false
     return vitals.isRunning || !host.isStandby(id)
   })
 }

@@ -228,7 +228,7 @@ function probe(host: ClusterHost, peer: Peer, done: (hasResponded: boolean) => v
 function isServingInOtherSite(host: ClusterHost, id: NodeId): boolean {
   const vitals = host.vitals(id)
   if (vitals?.isRunning !== true || host.metadata.member(id)?.site === host.ownSite()) return false
-  return (vitals.knownPromotions ?? 0) <= (vitals.promotions ?? 0) // PROMOTE-1
+  return (vitals.knownPromotions ?? 0) <= (vitals.promotions ?? 0) // An outranked node is no longer a primary node.
 }
 
 /** PROMOTE-4. Promotions come first, because the logs of two lineages say nothing about which of them wins. */

@@ -52,7 +52,8 @@ export class PeerSettings {
     return {
       configuredMs: heartbeatMs,
       intervalMs: this.intervalMs,
-      leasesLeftMs: Math.max(this.#confirmedLeaseMs, this.#ownLeasesEndMs - clock.nowMs()), // MIXED-3
+      // The next leader waits until these leases have ended.
+      leasesLeftMs: Math.max(this.#confirmedLeaseMs, this.#ownLeasesEndMs - clock.nowMs()),
       startsLineages: startsLineages(),
       peerStartsLineages: this.#someReport((report) => report.startsLineages),
     }
@@ -106,7 +107,7 @@ export class PeerSettings {
 
   #derive(): void {
     const { clock, heartbeatMs } = this.#options
-    this.#ownLeasesEndMs = Math.max(this.#ownLeasesEndMs, clock.nowMs() + this.#confirmedLeaseMs) // MIXED-3
+    this.#ownLeasesEndMs = Math.max(this.#ownLeasesEndMs, clock.nowMs() + this.#confirmedLeaseMs)
     let [intervalMs, shortestMs, longestMs] = [heartbeatMs, heartbeatMs, 0]
     for (const [node, report] of this.#reports) {
       intervalMs = Math.min(intervalMs, report.configuredMs)

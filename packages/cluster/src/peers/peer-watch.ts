@@ -214,7 +214,7 @@ export class PeerWatch {
     this.requests.tick(nowMs)
     // A new suspicion is reported at once, because the leader may be about to decide which node is down.
     const isNews = this.#detect({ kind: 'tick' })
-    if (!isNews && nowMs - this.#heartbeatAtMs < this.settings.shortestMs) return // MIXED-1
+    if (!isNews && nowMs - this.#heartbeatAtMs < this.settings.shortestMs) return
     this.#heartbeatAtMs = nowMs
     this.#updatePeers() // Temporary contacts may have expired.
     this.#heartbeatSequence += 1
@@ -247,7 +247,8 @@ export class PeerWatch {
   }
 
   #onMessage(peer: NodeId, message: ControlMessage): void {
-    if (message.kind !== 'heartbeat' && this.#diverged.has(peer)) return // DIVERGENCE-3
+    // The same uid may name different queues on a diverged peer.
+    if (message.kind !== 'heartbeat' && this.#diverged.has(peer)) return
     switch (message.kind) {
       case 'raft':
         // The sender is identified by the authenticated stream, not by the message's own claim.
@@ -329,7 +330,7 @@ export class PeerWatch {
     return haveDiverged(own, history, lineage === this.#options.lineage())
   }
 
-  /** DIVERGENCE-3 */
+  /** A diverged peer counts as unreachable. Only its heartbeats are read. */
   #handleDiverged(id: NodeId, heartbeat: Heartbeat): void {
     const { log, onVitals, onDivergedLeader } = this.#options
     const { name, history } = heartbeat

@@ -119,7 +119,8 @@ export class ProcessGuard {
 
   /** Decides about the process that has answered a lane's dial. The member's host name may have come to name a copy. */
   admitDialled(peer: PeerIdentity): 'accept' | 'wait' {
-    if (!this.#isAccepted(peer) && this.#ports.isConnected(peer.id)) return 'wait' // DUPLICATE-2
+    // The previous process may only be frozen.
+    if (!this.#isAccepted(peer) && this.#ports.isConnected(peer.id)) return 'wait'
     this.#accept(peer, undefined)
     this.#member(peer.id).dials = 'unknown'
     this.wasAccepted ||= !this.#isOwnGroup(peer)
@@ -150,11 +151,11 @@ export class ProcessGuard {
     const { accepted, dials } = this.#member(peer.id)
     const isConnected = this.#ports.isConnected(peer.id)
 
-    if (result.kind === 'answered' && processOf(result.peer) !== processOf(peer)) return 'copy' // DUPLICATE-1
+    if (result.kind === 'answered' && processOf(result.peer) !== processOf(peer)) return 'copy'
     // The caller has the port and the IP address of the previous process, whose open streams have only not timed out yet.
     if (result.kind === 'answered' && (accepted?.source ?? source) === source) return 'accept'
-    if (isConnected) return 'wait' // DUPLICATE-2
-    if (result.kind !== 'stalled' || dials === 'exited') return 'accept' // DUPLICATE-3
+    if (isConnected) return 'wait'
+    if (result.kind !== 'stalled' || dials === 'exited') return 'accept' // The member has restarted or moved.
 
     // If this node has never met the member's process, the silent port may belong to any program.
     const nowMs = this.#ports.clock.nowMs()
@@ -171,7 +172,7 @@ export class ProcessGuard {
     }
     member.accepted = { peer, source }
     this.#refused.delete(processOf(peer))
-    if (previous !== undefined) this.#ports.disconnect(peer.id) // DUPLICATE-3
+    if (previous !== undefined) this.#ports.disconnect(peer.id) // All lanes of a member lead to one process.
   }
 
   #isOwnCopy(peer: PeerIdentity): boolean {

@@ -44,7 +44,7 @@ export class PromotionCount {
     return Math.max(this.#known, this.own)
   }
 
-  /** PROMOTE-1 */
+  /** Whether this node knows of more promotions than its lineage has. It then serves no client. */
   get isOutranked(): boolean {
     return this.#known > this.own
   }

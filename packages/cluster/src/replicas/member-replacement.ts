@@ -88,7 +88,7 @@ export class MemberReplacement {
     if (!mayReplaceMembers(this.#host.metadata))
       return { kind: 'refuse', reason: 'the upgrade of the cluster is unfinished' }
     if (member.isStandby || member.site !== site)
-      return { kind: 'refuse', reason: 'only nodes of the primary site are replaced automatically' } // WIPED-3
+      return { kind: 'refuse', reason: 'only nodes of the primary site are replaced automatically' }
     if (sites.switchover !== undefined) return { kind: 'wait', reason: 'a switchover is in progress' }
     if (this.#mayHaveOtherLineage(member))
       return {
@@ -99,7 +99,7 @@ export class MemberReplacement {
     return this.#queueObstacle(member.id, wasReplaced(this.#host.metadata, id))
   }
 
-  /** WIPED-3 */
+  /** The other side of a partition would refuse the member's replacement. */
   #mayHaveOtherLineage(member: MemberRecord): boolean {
     const { metadata } = this.#host
     if (member.incarnation === 0) return false // The member has never started.
@@ -109,7 +109,7 @@ export class MemberReplacement {
     return metadata.lineages.length > 0 && !this.#companions.has(member.id)
   }
 
-  /** WIPED-2 */
+  /** Each other durable queue and stream of the member needs a reachable leader, and its majority, on other nodes. */
   #queueObstacle(node: NodeId, isReturn: boolean): ReplacementObstacle | undefined {
     const { metadata, clock, runs } = this.#host
     const uid = this.#blockingQueues.get(node)
@@ -179,9 +179,10 @@ export class MemberReplacement {
 
 function onlyReplicaObstacle(queue: QueueRecord, isReturn: boolean): ReplacementObstacle | undefined {
   const { standby } = queue
-  if (isReturn) return { kind: 'wait', reason: `it has the only replica of ${nameOf(queue)}`, remedy: MOVE_FIRST } // WIPED-6
+  if (isReturn) return { kind: 'wait', reason: `it has the only replica of ${nameOf(queue)}`, remedy: MOVE_FIRST }
   // An empty stream would reuse its offsets, and a restore from the standby site is an operator's decision.
-  if (standby === undefined && queue.settings.type !== 'stream') return undefined // WIPED-1
+  // As in RabbitMQ, a queue without other replicas stays, empty.
+  if (standby === undefined && queue.settings.type !== 'stream') return undefined
   const where = standby === undefined ? '' : ' in the primary site'
   return { kind: 'refuse', reason: `it has the only replica of ${nameOf(queue)}${where}` }
 }

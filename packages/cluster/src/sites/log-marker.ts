@@ -30,7 +30,7 @@ function indexStoredBy(host: ClusterHost, members: readonly MemberRecord[]): num
   const { node, metadata, self, detector, canReach, isStoreBehind } = host
   let index = metadata.appliedIndex
   for (const { id, incarnation } of members) {
-    if (isStoreBehind(id)) return 0 // DRIVER-7
+    if (isStoreBehind(id)) return 0 // Its restart could lose the marker.
     if (id === self.id) continue
 
     // A member that has failed may have lost entries that it had acknowledged without storing them.

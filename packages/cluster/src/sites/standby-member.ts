@@ -32,7 +32,7 @@ interface StandbyMemberOptions {
 }
 
 export class StandbyMember {
-  /** LEARNER-6 */
+  /** The member has left another lineage, and records its start only after it has merged its definitions. */
   isMerging = false
   readonly #host: ClusterHost
   readonly #options: StandbyMemberOptions
@@ -63,7 +63,7 @@ export class StandbyMember {
     else this.#check(this.#checkStart)
   }
 
-  /** LEARNER-7 */
+  /** Checks with current metadata whether the data directory was restored, which the own log cannot show. */
   #check(checkStart: CheckStart): void {
     const checked: Parameters<CheckStart>[0] = (result) => {
       if (result === 'passed') this.#checkStart = undefined

@@ -133,7 +133,9 @@ function formerCommandOf(
   return { hasServiceFlag: false, flags: new Map([...Object.entries(former), ...command.flags]) }
 }
 
-/** SERVICE-2 */
+/**
+ * The settings that an older service ignored, and that would now change the node's name, directory, cookie or plugins.
+ */
 function ignoredSettingsOf(former: NodeFiles, configured: NodeFiles, sources: ServiceSources): IgnoredSettings {
   const has = ({ dataDirectory }: NodeFiles, name: string): boolean => exists(join(dataDirectory, name), sources)
   // If this release has run only in the configured directory, the data in the other one was abandoned before the upgrade.

@@ -91,7 +91,7 @@ export class RefusalHistory {
     let entry = repeatedEntry(ofVhost, event)
     if (entry === undefined) {
       if (history.size >= REFUSAL_ENTRIES_MAX) {
-        if (ofVhost.displacedAtMs === wallMs) return // REFUSALS-3
+        if (ofVhost.displacedAtMs === wallMs) return // A flood of refusals is only counted.
         ofVhost.displacedAtMs = wallMs
         removeOldest(history, largestVhost(history, ofVhost))
       }

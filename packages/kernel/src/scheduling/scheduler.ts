@@ -116,14 +116,14 @@ export class Scheduler {
   mayRun(source: WorkSource): boolean {
     if (source !== this.current || this.#budget === 'deliveries') this.#switchTo(source, this.#budgetOf(source))
     if (source === this.#served) return this.units < this.#servedUntilUnits
-    if (source.tasks !== undefined) return false // SCHEDULER-3
+    if (source.tasks !== undefined) return false // New input does not overtake the source's deferred tasks.
 
     const unattributed = this.units - this.#attributedUnits
     const input = this.#inputUnits + unattributed - this.#prepaidInputUnits
     if (input < HEAVY_INPUT_SLICES * this.sliceUnits) return true
     if (source.kind === 'peer' && this.#mayPeerContinue(input)) return true
     const isLight = source.turnUnits + unattributed < LIGHT_PART * this.sliceUnits
-    return isLight && input < LIGHT_INPUT_SLICES * this.sliceUnits // SCHEDULER-2
+    return isLight && input < LIGHT_INPUT_SLICES * this.sliceUnits
   }
 
   /**
@@ -186,7 +186,7 @@ export class Scheduler {
   /** Returns false if the source should not be read again before a task that it defers has run. */
   endInput(source: WorkSource): boolean {
     this.end()
-    if (source.backlog?.isOutrun === true) return false // SCHEDULER-4
+    if (source.backlog?.isOutrun === true) return false // The source publishes faster than the node delivers.
     if (source.turnUnits < LIGHT_PART * this.sliceUnits) return true
     if (source.tasks !== undefined) return false
     if (this.#inputUnits < READING_SLICES * this.sliceUnits) return true
@@ -340,10 +340,9 @@ export class Scheduler {
 
     // A source that returns to the queue during this loop waits for the next turn.
     for (let left = this.#waiting.size; left > 0; left -= 1) {
-      if (this.units + this.#reservedUnits >= taskUnits || this.#prepaid >= PREPAID_MAX) break // SCHEDULER-1
+      if (this.units + this.#reservedUnits >= taskUnits || this.#prepaid >= PREPAID_MAX) break
       const source = present(this.#waiting.shift(), 'only this loop takes sources from the queue')
-      if (source.backlog?.isOutrun === true)
-        source.backlog.afterwards(() => this.#enqueue(source)) // SCHEDULER-4
+      if (source.backlog?.isOutrun === true) source.backlog.afterwards(() => this.#enqueue(source))
       else this.#serve(source, this.#unitsFor(source, shareUnits))
     }
 

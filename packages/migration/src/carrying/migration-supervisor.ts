@@ -88,7 +88,8 @@ export class MigrationSupervisor {
     const app = node.appState === 'running' ? node.app() : undefined
     const before = this.#supervision
     this.#supervision = undefined
-    if (app === undefined || app.metadata.parameter(SUSPENDED_LINKS) !== undefined) return POLL_MS // DETACH-3
+    // A detached copy runs no links.
+    if (app === undefined || app.metadata.parameter(SUSPENDED_LINKS) !== undefined) return POLL_MS
     const record = migrationOf(app.metadata)
     if (record !== undefined && performance.now() >= this.#nextLossesMs) {
       this.#nextLossesMs = performance.now() + POLL_MS / 2

@@ -171,7 +171,8 @@ function changedQueue(state: MetadataState, before: QueueRecord, command: Change
   const named = { ...before, ...declared, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets, state.featureFlags) }
   if (needsMajority(queue) && needsMajority(before)) return place(state, queue, index)
-  if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index) // QUORUM-4
+  // Confirms wait until a majority of the group is in sync.
+  if (needsMajority(queue)) return placeGroup(state, { ...queue, isForming: true }, index)
   const free = before.quorum.length === 0 ? queue : { ...queue, quorum: [] }
   return settings.mirroring === undefined ? withoutMirrors(state, free, index) : place(state, free, index)
 }

@@ -86,11 +86,12 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
     const completesSwitchover = promotesSite === true && !starter.isStandby && knownPromotions <= state.sites.promotions
     if (completesSwitchover) completeSwitchover(target)
 
-    const promotions = Math.max(state.sites.promotions, knownPromotions) + 1 // PROMOTE-8
+    // With equal counts, two sites would both keep serving.
+    const promotions = Math.max(state.sites.promotions, knownPromotions) + 1
     if (promotesSite === true) target.replaceSites({ ...state.sites, promotions })
     if (starter.isStandby && promotesSite === true)
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
-    else cancelSwitchover(target) // SITE-6
+    else cancelSwitchover(target)
 
     const isOrdered = !followsOldRule(state.featureFlags, 'successorsAreUnordered')
     const mayReturn =

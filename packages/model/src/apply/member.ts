@@ -95,7 +95,7 @@ export function* expelMember(target: Change, member: MemberRecord): Steps {
   target.state.proposers.forget(member.id, Number.POSITIVE_INFINITY)
   if (!member.isStandby) return
 
-  cancelSwitchover(target) // SITE-6
+  cancelSwitchover(target) // The standby site may now be unable to take over.
   reassignStandbys(target, 'keep')
 }
 
@@ -105,7 +105,7 @@ export function decideSetMemberRole(state: MetadataState, command: SetMemberRole
   if (member.role === command.role) return keep()
   if (isOnlyDisc(state, member)) return refuse({ kind: 'lastDiscMember', node: member.name })
   return change((target) => {
-    if (member.isStandby) cancelSwitchover(target) // SITE-6
+    if (member.isStandby) cancelSwitchover(target) // The standby site may now be unable to take over.
     target.replaceMember('memberChanged', { ...member, role: command.role })
   })
 }

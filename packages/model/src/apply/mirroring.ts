@@ -92,7 +92,7 @@ export function decideReserveIndexes(
   { uid, epoch, lastRange: wanted }: ReserveIndexes,
 ): Decision {
   const queue = state.queueByUid(uid)
-  const lastRange = Math.min(wanted, RANGES_USABLE) // RANGE-3
+  const lastRange = Math.min(wanted, RANGES_USABLE) // Every index must stay a safe integer.
   if (queue?.epoch !== epoch || lastRange <= lastRangeOf(queue)) return keep()
   return change((target) => target.replaceQueue({ ...queue, extraRanges: lastRange - epoch }))
 }
@@ -186,7 +186,7 @@ export function decideAddReplica(state: MetadataState, { uid, node }: AddReplica
   const queue = quorumQueue(state, uid)
   if (queue === undefined) return refuse({ kind: 'noSuchQueue', uid })
   if (hostsReplica(queue, node)) return keep()
-  if (siblingReplica(state, queue, node) !== undefined) return keep() // SIBLING-1
+  if (siblingReplica(state, queue, node) !== undefined) return keep() // A node group has at most one replica.
   const isAvailable = isMerged ? state.isPrimary(node) : state.isRunning(node)
   if (!isAvailable) return refuse({ kind: 'nodeNotRunning', node: state.nodeName(node) })
   if (queue.state === 'down' && !isMerged) return refuse(homeNodeDown(state, queue))

@@ -84,7 +84,7 @@ export function decideNodeReturned(state: MetadataState, command: NodeReturned):
   })
 }
 
-/** ABSENCE-5 */
+/** A command from before the member's latest return has no effect. */
 function isCurrent(member: MemberRecord, command: NodeDown | NodeUnreachable | NodeReturned): boolean {
   const { incarnation, returns = member.returns } = command
   return member.incarnation === incarnation && member.returns === returns
@@ -93,7 +93,7 @@ function isCurrent(member: MemberRecord, command: NodeDown | NodeUnreachable | N
 export function decideNodeUp(state: MetadataState, command: NodeUp): Decision {
   const member = state.members.get(command.node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node: command.node })
-  if (member.isStandby) return refuse({ kind: 'standbyMember', node: member.name }) // SITE-1
+  if (member.isStandby) return refuse({ kind: 'standbyMember', node: member.name })
   const { incarnation: received } = command
   const { incarnation: recorded, running } = member
   if (received === recorded && running) return keep()
@@ -190,7 +190,7 @@ function* stopMember(target: Change, member: MemberRecord, end: NodeEnd, restart
   yield* member.running ? failOver(target, member, end, restarted) : removeWaitingQueues(target, member.id)
 }
 
-/** ABSENCE-3 */
+/** Deletes the transient queues that have waited for an unreachable node. */
 function removeWaitingQueues(target: Change, node: NodeId): Steps {
   return target.state.visitNotAlone((queue) => {
     if (queue.leader === node && !queue.durable) removeQueue(target, queue, 'nodeDown')
@@ -289,7 +289,8 @@ function successorOfRemoved(state: MetadataState, left: QueueRecord): NodeId | u
 
 function loseLeader(target: Change, queue: QueueRecord, end: NodeEnd): void {
   const { index, state } = target
-  if (queue.isRestoring === true) return // RESORT-2
+  // A restoring queue stays down until its leader has the standby site's messages.
+  if (queue.isRestoring === true) return
   const successor = successorOf(state, queue, end)
   if (successor !== undefined && !wouldEmptyFormerReplicas(queue, successor)) {
     target.replaceQueue(place(state, promote(state, queue, { successor, index }), index))
@@ -305,7 +306,7 @@ function successorOf(state: MetadataState, queue: QueueRecord, end: NodeEnd): No
   if (queue.mirrors.length === 0) return undefined // The common case.
   const outOfSync = mayLoseMessages(queue, end)
     ? queue.mirrors.filter((node) => node !== targetInGroup(state, queue))
-    : [] // SIBLING-4
+    : [] // The target of a move within a node group fails with the replica that it would replace.
   return successorAmong(state, queue, completeReplicas(queue)) ?? successorAmong(state, queue, outOfSync)
 }
 
@@ -378,7 +379,8 @@ function restoreQueues(target: Change, node: NodeId): Steps {
 
 function restoreQueue(target: Change, queue: QueueRecord, node: NodeId): void {
   const { index, state } = target
-  if (queue.isRestoring === true) return // RESORT-2
+  // A restoring queue stays down until its leader has the standby site's messages.
+  if (queue.isRestoring === true) return
   if (queue.leader === node) target.replaceQueue(resume(state, queue, index))
   else if (queue.state === 'running') {
     if (queue.mirrors.includes(node)) updatePlacement(target, withNewMirror(queue, index))

@@ -118,7 +118,7 @@ export function decideFinishRestore(state: MetadataState, { uid, epoch }: Finish
   return change((target) => target.replaceQueue(resume(state, restored, target.index)))
 }
 
-/** RESORT-9 */
+/** A replica whose log has lost data is no longer complete. Its queue waits for another replica, or is restored. */
 export function decideReportLogLoss(state: MetadataState, { node, incarnation, lacksFiles }: ReportLogLoss): Decision {
   const member = state.members.get(node)
   if (member === undefined) return refuse({ kind: 'noSuchMember', node })
@@ -134,13 +134,14 @@ export function decideReportLogLoss(state: MetadataState, { node, incarnation, l
   })
 }
 
-/** RESORT-11 */
+/** A stream is restored if all its complete replicas have lost files. */
 export function decideRestoreStream(state: MetadataState, { uid, epoch, earlierRestores }: RestoreStream): Decision {
   const queue = state.queueByUid(uid)
   if (queue?.epoch !== epoch || queue.state !== 'running' || !isStream(queue)) return keep()
 
   return change((target) => {
-    const streamRestores = Math.max(state.sites.streamRestores ?? 0, earlierRestores + 1) // OFFSETGAP-3
+    // Each floor of the offsets must exceed those of all earlier restores.
+    const streamRestores = Math.max(state.sites.streamRestores ?? 0, earlierRestores + 1)
     target.replaceSites({ ...state.sites, streamRestores })
     target.replaceQueue(restoringInPlace(state, queue, target.index))
   })
@@ -164,7 +165,7 @@ export function decideBeginSwitchover(state: MetadataState, command: BeginSwitch
   })
 }
 
-/** SITE-6 */
+/** A switchover finishes only from the phase `paused` of the same attempt. */
 export function decideAdvanceSwitchover(state: MetadataState, command: AdvanceSwitchover): Decision {
   const { switchover } = state.sites
   if (switchover?.begunAt !== command.begunAt) return keep()
@@ -208,7 +209,8 @@ export function changePrimarySite(
   const { state, index } = target
   const keepsCopies = !followsOldRule(state.featureFlags, 'switchoverDeletesQueues')
   for (const member of keepsCopies ? [...state.members.values()] : []) {
-    if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX }) // SITE-8
+    // A change of the primary site deletes no durable queue.
+    if (member.site === site) target.replaceMember('memberChanged', { ...member, upSince: FIRST_INDEX })
   }
   performAll(takeAllDown(target, [], 'failed'))
   for (const member of [...state.members.values()])

@@ -55,7 +55,7 @@ export function* dryRunFor(
   }
 }
 
-/** DRYRUN-1 */
+/** Copies the metadata in parts, so that a dry run neither doubles its memory nor stalls the node. */
 function* partsOf(
   state: MetadataState,
   topology: VhostTopology,

@@ -58,7 +58,7 @@ function deriveTags(lineages: readonly LineageStart[], currentEra: number): EraT
   for (const [at, { lineage, since }] of [{ lineage: FOUNDING_LINEAGE, since: 0 }, ...lineages].entries()) {
     const successor = lineages[at]
     const lastEra = successor === undefined ? currentEra : eraOf(successor.since)
-    const lastOwnedEra = lastEra + 1 // ERA-3
+    const lastOwnedEra = lastEra + 1 // Only one side of a partition may have entered the next era.
     for (let era = Math.max(1, eraOf(since)); era <= lastOwnedEra; era += 1) {
       const tag = freeTag(byTag, { lineage, era })
       byTag.set(tag, { lineage, era })
@@ -72,6 +72,6 @@ function deriveTags(lineages: readonly LineageStart[], currentEra: number): EraT
 function freeTag(used: ReadonlyMap<number, Era>, { lineage, era }: Era): number {
   assert(used.size < TAGS, 'a history has fewer eras than there are tags')
   let tag = (lineage + era * TAG_STEP) % TAGS
-  while (used.has(tag)) tag = (tag + 1) % TAGS // ERA-1
+  while (used.has(tag)) tag = (tag + 1) % TAGS // No two eras of one history have the same tag.
   return tag
 }

@@ -27,7 +27,7 @@ export function lastRangeOf({ epoch, extraRanges = 0 }: EpochHistory): number {
   return epoch + extraRanges
 }
 
-/** RANGE-3 */
+/** Such a queue accepts no message, because every index must be a safe integer. */
 export function hasUsedAllRanges(queue: EpochHistory): boolean {
   return lastRangeOf(queue) >= RANGES_USABLE
 }

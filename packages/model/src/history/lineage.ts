@@ -18,7 +18,7 @@ export { FOUNDING_LINEAGE, type LineageStart }
 
 /** The exclusive upper bound for lineage numbers. */
 const LINEAGES = 2 ** 20
-const FIRST_TAGGED_ID = LINEAGES * ERA_INDEXES // ERA-4
+const FIRST_TAGGED_ID = LINEAGES * ERA_INDEXES // The ids of era 0 are below those of every later era.
 /** The point of an id whose tag the history does not know. No history includes it. */
 const UNKNOWN_POINT: HistoryPoint = { lineage: -1 as Lineage, index: Number.POSITIVE_INFINITY }
 

@@ -41,7 +41,8 @@ export function awaitsReturn(
   queue: QueueRecord | undefined,
 ): boolean {
   if (queue?.state !== 'down') return false
-  const returning = members.unfinished?.returningNode // SLICED-5
+  // A queue keeps waiting until the slices of its node's return have reached it.
+  const returning = members.unfinished?.returningNode
   return [queue.leader, ...queue.syncSet].some((node) => node === returning || mayMemberReturn(members.member(node)))
 }
 

@@ -101,7 +101,7 @@ export function originAfterRewrite(
 
   const keepsClassicQueues =
     !followsOldRule(featureFlags, 'importedPoliciesAreFixed') &&
-    losesClassicQueues(known, { ...written, origin: policyOrigin(rabbitmqVersion, false) }) // ORIGIN-1
+    losesClassicQueues(known, { ...written, origin: policyOrigin(rabbitmqVersion, false) })
   return policyOrigin(rabbitmqVersion, staysForeign, keepsClassicQueues)
 }
 

@@ -26,7 +26,7 @@ export function replicasMin(queue: QueueRecord): number {
   if (!needsMajority(queue)) return queue.settings.mirroring?.minInSync ?? 0
   let known = 0
   for (const node of queue.mirrors) if (isOfGroup(queue, node)) known += 1
-  return Math.floor((1 + known) / 2) + 1 // QUORUM-1
+  return Math.floor((1 + known) / 2) + 1 // A new mirror counts only once it has been in sync.
 }
 
 /** True if too few replicas are in sync to confirm a message. */

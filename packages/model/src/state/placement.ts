@@ -58,7 +58,7 @@ const EPOCHS_MAX = 8
  */
 export function place(state: MetadataState, queue: QueueRecord, index: number): QueueRecord {
   const mirroring = placesOf(state, queue)
-  if (queue.state === 'down') return queue // PLACE-1
+  if (queue.state === 'down') return queue // Any member of its sync set may return with the messages.
   if (mirroring === undefined) return queue.move === undefined ? queue : withoutMirrors(state, queue, index)
   const advanced = advanceMove(state, queue, index)
   const spread = withMirrors(advanced, mirrorsOnePerGroup(state, advanced), index)
@@ -89,7 +89,7 @@ export function respread(state: MetadataState, queue: QueueRecord, index: number
   return move === undefined ? placed : startMove(placed, move, index)
 }
 
-/** PLACE-10 */
+/** Adds the new replica first, so that a move never shrinks the sync set. */
 export function startMove(queue: QueueRecord, move: ReplicaMove, index: number): QueueRecord {
   return withMirrors({ ...queue, move }, [...queue.mirrors, move.to], index)
 }
@@ -130,7 +130,7 @@ function advanceMove(state: MetadataState, queue: QueueRecord, index: number): Q
   return mode === 'exactly' && !state.isRunning(from) ? ended : queue // PLACE-3 replaces a mirror that is down.
 }
 
-/** PLACE-12 */
+/** The node that an operator has chosen leads as soon as it is in sync. */
 function advanceRequestedMove(
   state: MetadataState,
   queue: QueueRecord,
@@ -154,7 +154,7 @@ function replacedBy(state: MetadataState, queue: QueueRecord, { from, to }: Repl
   const mode = placesOf(state, queue)?.mode
   if (mode === undefined) return leader
   const sibling = siblingReplica(state, queue, to)
-  if (sibling !== undefined) return sibling // SIBLING-1
+  if (sibling !== undefined) return sibling // A node group has at most one replica.
   const isReplica = from === leader || mirrors.includes(from)
   // PLACE-3 replaces a mirror that is down, and the modes `all` and `nodes` decide by themselves which replicas remain.
   return isReplica && (mode === 'group' || (mode === 'exactly' && state.isRunning(from))) ? from : to
@@ -182,7 +182,8 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
     mirroring.mode === 'nodes' ? listedLeader(state, queue.leader, mirroring.nodes) : openLeader(state, queue)
   const alone = { ...queue, leader, mirrors: [], syncSet: [leader] }
   const mirrors = mirroring.mode === 'group' ? newGroup(state, alone, mirroring) : mirrorsOf(state, alone, mirroring)
-  return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] } // PLACE-4
+  // The queue is new, so its empty mirrors are in sync.
+  return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] }
 }
 
 /** Chooses the group of a queue that becomes a quorum queue, preferring its current mirrors (PLACE-8). */
@@ -192,7 +193,7 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   // Only a merge after a partition makes a quorum queue of one that is down. Before this flag it got no group.
   const isDown = queue.state === 'down'
   if (isDown && followsOldRule(state.featureFlags, 'queueChangesAreNotMerged')) return queue
-  const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0) // PLACE-1
+  const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0)
   const settled = targetInGroup(state, queue) === undefined ? withoutMove(queue) : cancelMove(queue, index)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
   return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
@@ -221,7 +222,7 @@ export function promote(state: MetadataState, queue: QueueRecord, succession: Su
     epochs,
     mirrors: [...without(queue.mirrors, successor), queue.leader],
     mirrorsChangedAt: index,
-    syncSet: [successor, ...others.filter((node) => state.isRunning(node))], // PLACE-6
+    syncSet: [successor, ...others.filter((node) => state.isRunning(node))],
     state: 'running',
   }
 }
@@ -270,7 +271,7 @@ function withMirrors(queue: QueueRecord, mirrors: readonly NodeId[], index: numb
   return { ...queue, mirrors, mirrorsChangedAt: index, syncSet }
 }
 
-/** PLACE-5, PLACE-7 */
+/** A leader that is drained, or that the policy does not list, hands over once a suitable mirror is in sync. */
 function handOver(
   state: MetadataState,
   queue: QueueRecord,
@@ -300,7 +301,7 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   return added.length === 0 ? remaining : [...remaining, ...onePerFreeGroup(state, [queue.leader, ...remaining], added)]
 }
 
-/** PLACE-2, PLACE-3, PLACE-9 */
+/** Keeps the running mirrors, and adds the least loaded members, spread over tags, zones and machines. */
 function exactly(state: MetadataState, queue: QueueRecord, count: number): readonly NodeId[] {
   const up = queue.mirrors.filter((node) => state.isRunning(node))
   const inSync = up.filter((node) => queue.syncSet.includes(node))
@@ -312,7 +313,7 @@ function exactly(state: MetadataState, queue: QueueRecord, count: number): reado
   return [...queue.mirrors.filter((node) => chosen.includes(node)), ...running.slice(remaining.length)]
 }
 
-/** PLACE-8 */
+/** Chooses a quorum queue's group, preferring running members. */
 function newGroup(state: MetadataState, queue: QueueRecord, { size, target }: QueueGroup): readonly NodeId[] {
   const count = Math.max(size, target) - 1
   return fillWithAnyMember(state, queue, fill(state, queue, [], freeNodes(state, queue), count), count)
@@ -351,7 +352,7 @@ export function fillWithAnyMember(
   return fill(state, queue, mirrors, onePerFreeGroup(state, [queue.leader, ...mirrors], others), count)
 }
 
-/** PLACE-7 */
+/** A drained member leads no new queue. */
 function openLeader(state: MetadataState, queue: QueueRecord): NodeId {
   if (state.members.get(queue.leader)?.isDraining !== true) return queue.leader
   return state.healthiest(freeNodes(state, queue).filter((node) => !state.isHung(node))) ?? queue.leader

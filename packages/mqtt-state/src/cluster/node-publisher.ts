@@ -220,7 +220,7 @@ export class NodePublisher {
     return records
   }
 
-  /** RETAINED-8 */
+  /** The TTL lets each replica count by its own clock. */
   #expiryHeaders(ttlMs: number): FieldTable {
     return plainToTable({ [EXPIRES_AT_HEADER]: this.#broker.clock.wallMs() + ttlMs, [TTL_HEADER]: ttlMs })
   }

@@ -200,7 +200,7 @@ export class WillCopies {
     // A node discards only its own copy. The client may have connected to another node since.
     if (copy.will !== undefined) this.#setHeld(copy.key, copy)
     else if (isSameSource) this.discardHeld(copy.key)
-    if (this.#isAlone()) this.copyLater(copy.key) // WILL-9
+    if (this.#isAlone()) this.copyLater(copy.key)
   }
 
   #setHeld(key: string, copy: Copy | undefined): void {
@@ -240,8 +240,9 @@ export class WillCopies {
     const { metadata, nodeId } = this.#broker
     const group = groupNodes(metadata.current, nodeId)
     const isAlone = this.#isAlone()
+    // The nodes of a group fail together, so the backup is in another group if there is one.
     const isSuitable = ({ id }: { readonly id: NodeId }): boolean =>
-      isAlone ? id !== nodeId && metadata.current.member(id)?.firstNode === undefined : !group.includes(id) // WILL-9
+      isAlone ? id !== nodeId && metadata.current.member(id)?.firstNode === undefined : !group.includes(id)
     const backup = this.#backup
     if (backup !== undefined && !hasRunEnded(this.#broker, backup) && isSuitable(backup)) return backup
 

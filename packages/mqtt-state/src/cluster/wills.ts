@@ -198,7 +198,7 @@ export class Wills {
     this.#copies.copyLater(key)
   }
 
-  /** WILL-7 */
+  /** Forgets the wills and copies, as a restart would. The backup publishes the wills of an unreachable node. */
   abandon(): void {
     for (const key of this.#own.keys()) this.discard(key)
     for (const [key, all] of this.#displaced) for (const { will } of all) this.withdraw(key, will)
@@ -229,7 +229,7 @@ export class Wills {
 
   /** The client has connected again. `done` is called once no earlier will of it can follow from this node. */
   reconnected(key: string, endsSession: boolean, done: () => void): void {
-    this.#copies.discardHeld(key) // WILL-1
+    this.#copies.discardHeld(key) // A late will must not follow the client's new messages.
 
     const own = this.#own.get(key)
     if (own !== undefined) own.following = undefined
@@ -360,7 +360,7 @@ export class Wills {
     })
   }
 
-  /** METER-3 */
+  /** A will counts towards the rate limits, but never waits for them. */
   #meter({ isMetered, will: { space, principal, content } }: OwnWill): void {
     const { meters } = this.#broker
     if (isMetered && meters.isOn) meters.countForced(space.vhost, principal.name, content.length)
@@ -370,7 +370,7 @@ export class Wills {
   #stampedContent(key: string, { space, connectedMs, content }: Will): Buffer {
     const clientId = key.slice(key.indexOf(':') + 1 + space.vhost.length) // See `mqttClientKey`.
 
-    // WILL-6
+    // The will names its connection, so that a fence can discard it while it is under way.
     const named =
       connectedMs !== undefined
         ? withMqttOrigin(content, 0, content.length, { clientId, connectedMs, isWill: true })

@@ -163,7 +163,8 @@ export class Flights {
     else if (flight.index === 0 || flight.state === 'awaitsPubcomp') release()
     else {
       flight.state = 'removing'
-      this.#store?.write([{ kind: 'received', index: flight.index }], release) // FLIGHT-2
+      // The message is removed before PUBREL, so that the client never gets it again.
+      this.#store?.write([{ kind: 'received', index: flight.index }], release)
     }
     return true
   }
@@ -211,7 +212,7 @@ export class Flights {
     this.#store?.write([...changes, { kind: 'idsKnown' }])
   }
 
-  /** FLIGHT-4 */
+  /** An exchange whose PUBREL has no answer leaves the window after a timeout, but keeps its id. */
   #endOverdue(): void {
     const overdue: number[] = []
     for (const [packetId, { state }] of this.#flights) {
@@ -273,7 +274,7 @@ export class Flights {
     const recorded = this.#idsByIndex?.get(index)
     if (recorded !== undefined) return recorded
     if (qos === 2 && this.#store !== undefined) return this.#pooledId()
-    const derived = 1 + (index % DERIVED_IDS) // FLIGHT-1
+    const derived = 1 + (index % DERIVED_IDS) // A redelivery gets the same id, although nothing is stored.
     return index === 0 || this.#flights.has(derived) ? this.#freeId() : derived
   }
 

@@ -138,7 +138,7 @@ export class HubBindings {
     return this.#broker.metadata.isCurrent(this.#broker.clock.nowMs())
   }
 
-  /** HUB-4 */
+  /** Without a metadata quorum a new filter is bound only on this node, and on all nodes when the quorum returns. */
   #followQuorum(): void {
     const { metadata, timers } = this.#broker
     const isAlone = metadata.servesAlone
@@ -180,7 +180,8 @@ export class HubBindings {
   #removeUnused(entry: Entry): void {
     this.#local?.delete(entry.filter)
     this.#toBind.delete(entry)
-    if (entry.binding !== undefined && !this.#hasQuorum) return // HUB-3
+    // A client that reconnects without a quorum needs the binding.
+    if (entry.binding !== undefined && !this.#hasQuorum) return
     this.#entries.delete(entry.filter)
     if (entry.binding !== undefined) this.#toUnbind.push(entry.binding)
     this.#changeSoon()
@@ -212,7 +213,7 @@ export class HubBindings {
       if (boundBytes >= CHANGE_BYTES_MAX) break
       this.#toBind.delete(entry)
       if (entry.binding !== undefined) continue
-      this.#serial += 1 // HUB-2
+      this.#serial += 1 // No two bindings are equal, so a delayed change cannot remove a later one.
       const binding = hubBindingFor(this.#space, this.#name, entry.filter, this.#serial)
       bound.set(entry, binding)
       boundBytes += bytesOf(binding)

@@ -209,7 +209,7 @@ export class Outbound {
     this.#removeFromBacklog(({ origin }) => isWithdrawn(origin), 'return')
   }
 
-  /** RETAINED-7 */
+  /** Drops the live copies of messages that a retained snapshot already covers. */
   skip(messages: ReadonlySet<Waiting>): void {
     if (messages.size > 0) this.#removeFromBacklog((message) => messages.has(message), 'ack')
   }

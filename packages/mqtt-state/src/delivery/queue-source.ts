@@ -58,7 +58,7 @@ export class QueueSource implements ConsumerSink {
     }
     retry(client.broker, attempts, (again) => {
       const consume = (): void => {
-        if (isResuming) client.session.grants.recheck() // RESUME-2
+        if (isResuming) client.session.grants.recheck()
         if (isWanted()) this.#consume(isWanted, again, done)
       }
       if (isConfirmed || this.#rules.confirmOwner === undefined) consume()

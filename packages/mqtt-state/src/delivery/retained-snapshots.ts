@@ -59,7 +59,7 @@ export class RetainedSnapshots {
     for (const filter of filters) this.#byFilter.set(filter, this.#current)
   }
 
-  /** RETAINED-9 */
+  /** Messages up to this index were routed by another subscription, and are never skipped. */
   backlogEndsAt(lastIndex: number): void {
     if (this.#current !== undefined) this.#current.backlogEnd = lastIndex
   }
@@ -84,7 +84,7 @@ export class RetainedSnapshots {
     this.#byFilter.delete(filter)
   }
 
-  /** RETAINED-10 */
+  /** Ends the skipping for overlapping filters, because a live copy may be owed to the subscription that has ended. */
   endOverlapping(removed: string): void {
     const nowMs = this.#clock.nowMs()
     for (const [filter, { snapshot }] of this.#byFilter)
@@ -95,7 +95,7 @@ export class RetainedSnapshots {
     for (const filter of this.#byFilter.keys()) if (overlap(levels, filter.split('/'))) this.#byFilter.delete(filter)
   }
 
-  /** RETAINED-7 */
+  /** Whether a snapshot already has this message's value, or a newer one. */
   skips(message: OfferedMessage, terms: Terms, origin: Origin | undefined): boolean {
     const copy = this.#byFilter.size === 0 ? undefined : liveCopyOf(message, terms, origin)
     return copy !== undefined && this.#covers(copy)
@@ -111,7 +111,7 @@ export class RetainedSnapshots {
     return subscriptions.every(({ filter }) => {
       const subscribe = this.#byFilter.get(filter)
       if (subscribe === undefined) return false
-      if (index !== undefined && index <= subscribe.backlogEnd) return false // RETAINED-9
+      if (index !== undefined && index <= subscribe.backlogEnd) return false
       const { snapshot } = subscribe
       if (typeof snapshot !== 'object') return snapshot === 'unasked'
       // An operator may move a copy to the topic again, long after it was published.

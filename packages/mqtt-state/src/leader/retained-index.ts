@@ -205,7 +205,7 @@ export class RetainedIndex {
       // Deferred, because the queue must not change in the middle of reporting its safe messages.
       this.#directory.whenSafe(this.queue, (isSafe) =>
         this.defer(() => (isSafe ? this.#indexSlice(upTo, end) : end(false))),
-      ) // RETAINED-2
+      ) // The predecessor is removed only now, so that no failover loses both.
     }
   }
 
@@ -236,7 +236,7 @@ export class RetainedIndex {
     const facts = { topic, index, qos: content.qos, bytes, arrivedMs, expiresMs }
     const before = this.#tree.get(topic)
 
-    // RETAINED-4
+    // A republished message may be days old, so it is skipped if its topic has changed since.
     const isRepublished = recordStart !== undefined && (headFlags(source, recordStart) & HEAD_DEAD_LETTER) !== 0
     if (isRepublished && this.#isSuperseded(facts, before)) {
       this.queue.remove(index)

@@ -40,7 +40,7 @@ export interface SessionState {
   readonly incoming: readonly (readonly [packetId: number, text: string])[]
   /** The index is 0 once the queue no longer holds the message. */
   readonly outgoing: readonly (readonly [packetId: number, index: number])[]
-  /** SESSION-5 */
+  /** Another side of a partition may have served the client, so the client may hold packet ids that no record has. */
   readonly hasUnknownIds?: true
 }
 
@@ -63,8 +63,9 @@ export function serveSessionNotes(dependencies: RequestDependencies, directory: 
     const currentSplits = (): PossibleSplits => splitsOf(metadata, assumesSplit)
     answer(directory, queue, question, currentSplits, (given) => {
       const checked = (isConfirmed: boolean): void => (isConfirmed ? done(given) : serve(question, done, true))
+      // The other side of a partition may serve before this node suspects it.
       if (given?.kind !== 'claimed' || currentSplits().isOngoing) done(given)
-      else metadata.confirmLineage(queue.record.syncSet, checked) // SESSION-6
+      else metadata.confirmLineage(queue.record.syncSet, checked)
     })
   }
   return new BatchedRequest(dependencies, { name: 'mqtt.session', batchMax: 64 }, serve)
@@ -92,10 +93,10 @@ function answer(
   const record = (text: string, result: SessionAnswer, isValid = (): boolean => true): void =>
     directory.noteSafely(queue, [NOTES.mqttOwner, `${text} ${question.owner}`], (isSafe) =>
       done(isSafe && isValid() ? result : undefined),
-    ) // SESSION-3
+    )
   const isOwner = owner === question.owner
   if (!isOwner && (question.kind === 'write' || question.generation !== generation)) {
-    done({ kind: 'otherOwner', generation }) // SESSION-1
+    done({ kind: 'otherOwner', generation }) // Only the owner changes the state.
   } else if (question.kind === 'claim') {
     const splits = currentSplits()
     if (!isOwner || sequence === 0) applySplits(queue, splits, generation > 0)
@@ -107,7 +108,7 @@ function answer(
     const text = isOwner ? `${generation} ${sequence}` : `${generation + 1} 0`
     record(text, { kind: 'claimed', state: stateOf(queue) }, isValid)
   } else if (question.sequence < sequence) {
-    done(undefined) // SESSION-2
+    done(undefined) // A delayed write has no effect.
   } else {
     const missing = question.changes.flatMap((change) => apply(queue, change) ?? [])
     record(`${generation} ${question.sequence}`, { kind: 'written', missing, lastIndex: queue.lastIndex })

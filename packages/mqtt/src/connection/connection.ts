@@ -133,7 +133,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     else this.#leave(error)
   }
 
-  /** MQTTCONN-6 */
+  /** A takeover waits for the packets that precede a DISCONNECT, and otherwise only for the read-ahead. */
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
     const isHeld = isBlocked || this.awaitsPredecessor || this.#transport.hasHeldInput === true

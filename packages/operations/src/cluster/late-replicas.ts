@@ -46,7 +46,7 @@ export async function lateReplicas(
   const lateIn = ({ uid, mirrors, syncSet }: QueueRecord): readonly NodeId[] => {
     const target = first.get(uid)?.end
     const isLate = (node: NodeId): boolean =>
-      target === undefined ? !syncSet.includes(node) : (latest.get(uid)?.reached[node] ?? -1) < target // SAFESTOP-2
+      target === undefined ? !syncSet.includes(node) : (latest.get(uid)?.reached[node] ?? -1) < target
     return mirrors.filter((node) => slow.includes(node) && isLate(node))
   }
 

@@ -38,7 +38,7 @@ export async function removalLosses(metadata: Metadata, node: NodeId): Promise<R
   return { deleted, deletedExchanges: [], restored: [], incomplete: [], withoutStandby: [] }
 }
 
-/** RESORT-7 */
+/** Refuses a removal that would discard a standby replica which is a queue's last copy. */
 export function lastCopyRefusal(
   metadata: Metadata,
   { deleted, incomplete, withoutStandby }: RemovalPreview,

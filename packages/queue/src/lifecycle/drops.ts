@@ -33,7 +33,7 @@ export class Drops {
     const bytes = this.ready.bytes + this.#delayed.bytes
     if (!this.limits.areExceededBy(count, bytes)) return false
 
-    const { exempt } = this.#endings // QUEUE-14
+    const { exempt } = this.#endings
     return exempt === undefined || this.limits.areExceededBy(count - exempt.count, bytes - exempt.bytes)
   }
 
@@ -95,7 +95,7 @@ export class Drops {
     revocable.take(index)
     table.take(index)
     const meta = (table.takenMeta | MESSAGE_REDELIVERED) >>> 0 // As `StoredMessages.find` has reported it meanwhile.
-    exempt?.add(index, meta) // QUEUE-14
+    exempt?.add(index, meta)
     this.ready.giveBack(index, table.takenPosition, meta, revocable.takenPriority, revocable.takenDeadlineMs)
   }
 

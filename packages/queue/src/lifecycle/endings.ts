@@ -107,12 +107,12 @@ export class Endings {
     this.#waitingEndings.push(endingCode)
   }
 
-  /** Hot. ENDINGS-1 */
+  /** Hot. Until `endRun`, acknowledged messages are reported to the host together. */
   beginRun(): void {
     this.#isInRun = true
   }
 
-  /** Hot. ENDINGS-1 */
+  /** Hot. Reports the acknowledged messages of the run. */
   endRun(): void {
     this.#isInRun = false
     this.#reportRun('acknowledged')
@@ -248,7 +248,8 @@ export class Endings {
 
   #report(index: number, position: number, meta: number, ending: Ending): void {
     const isAcknowledged = ending === 'acknowledged'
-    if (!isAcknowledged) this.#reportRun('acknowledged') // ENDINGS-1
+    // The host learns of all messages in the order in which they left.
+    if (!isAcknowledged) this.#reportRun('acknowledged')
     this.#run ??= MessageRun.borrow()
     this.#run.push(index, position, meta)
     if (!isAcknowledged || !this.#isInRun || this.#run.isFull) this.#reportRun(ending)

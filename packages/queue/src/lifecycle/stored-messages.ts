@@ -123,7 +123,7 @@ export class StoredMessages {
 
   /** Returns undefined for an unknown index. O(log n). */
   peek(index: LogIndex): StoredMessage | undefined {
-    if (this.unloaded?.find(index)) this.#loadUpTo(index) // UNLOADED-2
+    if (this.unloaded?.find(index)) this.#loadUpTo(index)
     const slot = this.#others.findIndex((table) => table.find(index))
     const found = this.#others[slot] ?? this.ready
     if (found === this.ready && !this.ready.find(index)) return undefined

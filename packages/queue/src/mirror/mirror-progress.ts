@@ -225,7 +225,8 @@ export class MirrorProgress {
   /** Records that the mirror has all streamed messages up to `index`. */
   acknowledge(index: number): void {
     this.#streamed = Math.max(this.#streamed, index)
-    if (this.#phase === 'streaming') this.#advance(this.#streamed) // PROGRESS-2
+    // Older messages may be missing until the fill is complete.
+    if (this.#phase === 'streaming') this.#advance(this.#streamed)
   }
 
   /**

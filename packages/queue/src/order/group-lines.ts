@@ -48,7 +48,7 @@ export class Group {
     this.slot = slot
   }
 
-  /** ORDER-1, ORDER-3 */
+  /** Whether the group's first message may be delivered: none is out, or all that are out are with its holder. */
   get isOpen(): boolean {
     return this.out === 0 || (this.apart === 0 && this.holder !== undefined)
   }

@@ -250,7 +250,7 @@ export class GroupOrder extends ArrivalOrder {
     return group.holder ?? this.#lastConsumers?.get(group.key)
   }
 
-  /** ORDER-5 */
+  /** A sticky group stays reserved for its last consumer. */
   #remember({ key }: Group, consumer: Holder): void {
     const lastConsumers = this.#lastConsumers
     if (lastConsumers === undefined || key === NO_GROUP) return

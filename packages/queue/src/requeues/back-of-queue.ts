@@ -227,7 +227,7 @@ export class BackOfQueue implements ReadyOrder {
     return [...this.front.cursors(), ...this.#moved.cursors()]
   }
 
-  /** BACK-2 */
+  /** Whether the oldest message goes next, so that moved messages do not starve it. */
   get #isTurnOfOldest(): boolean {
     return this.#overtakes === OVERTAKES_MAX
   }

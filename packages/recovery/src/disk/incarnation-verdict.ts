@@ -26,7 +26,8 @@ export type IncarnationVerdict =
 
 export function decideIncarnation({ metadata, self, firstUnannounced }: IncarnationEvidence): IncarnationVerdict {
   const recorded = metadata.member(self.id)?.incarnation ?? 0
-  if (recorded < firstUnannounced) return { kind: 'continue' } // RESTORED-1
+  // Only a later incarnation in the metadata shows that the directory is an older copy.
+  if (recorded < firstUnannounced) return { kind: 'continue' }
 
   return { kind: 'restart', incarnation: (Math.max(recorded, self.incarnation) + FAILED_STARTS_MAX) as Incarnation }
 }

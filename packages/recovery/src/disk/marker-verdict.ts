@@ -36,7 +36,7 @@ interface MarkerEvidence {
   readonly firstStart: StartIndex
 }
 
-/** MARKER-1 */
+/** A Raft log that ends before the index which a marker has recorded for it is on an older disk. */
 export function decideMarkers({ metadata, self, lastIndex, firstStart }: MarkerEvidence): readonly LossAction[] {
   const storedIndex = metadata.markedIndexOf(self)
 

@@ -42,7 +42,7 @@ function sideOf(log: LogPosition, other: LogPosition, countsSettled: boolean): C
   const hasLaterMessage = log.newestIndex > other.lastIndex
   const hasSettledMore = countsSettled && log.count < other.count
   return {
-    isReliable: log.isWhole, // POSITION-2
+    isReliable: log.isWhole, // A log with holes is never ahead.
     epoch: log.epoch,
     hasPassedOther: log.lastIndex >= other.newestIndex,
     hasMore: hasLaterMessage || hasSettledMore,

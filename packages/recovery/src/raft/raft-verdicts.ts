@@ -64,10 +64,12 @@ export function decideCandidacy(evidence: RaftEvidence, current: Candidacy, awai
   if (isSoleVoter && current === 'never' && (isReplaying || awaitsHeartbeats)) return 'never'
 
   const peers = evidence.peers.filter(({ isReachable }) => isReachable)
-  if (peers.some(({ log }) => (log?.commitIndex ?? 0) > own.lastIndex)) return 'never' // MAJORITY-1
+  // A reachable node has committed entries that this log lacks.
+  if (peers.some(({ log }) => (log?.commitIndex ?? 0) > own.lastIndex)) return 'never'
 
   const lacking = peers.filter(({ id, log }) => voters.includes(id) && (log?.lastIndex ?? Infinity) < own.commitIndex)
-  return isDisc && lacking.length * 2 > voters.length ? 'always' : 'asVoter' // MAJORITY-2
+  // Planned stops leave the last node as the only voter.
+  return isDisc && lacking.length * 2 > voters.length ? 'always' : 'asVoter'
 }
 
 /** What the process at a member's address has said about itself. */
@@ -149,7 +151,7 @@ interface DivergedLeaderEvidence {
   readonly isOutranked: boolean
 }
 
-/** DIVERGENCE-4 */
+/** Where no majority can decide, a primary node that has diverged from a leader stops. */
 export function decideDivergedLeader(evidence: DivergedLeaderEvidence): 'stop' | 'continue' {
   const { isReplaying, isStandby, isServing, isInOtherCluster, canMajorityDecide, isOutranked } = evidence
   if (isReplaying || isStandby || isServing) return 'continue'

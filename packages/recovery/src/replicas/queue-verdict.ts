@@ -79,7 +79,7 @@ export function decideQueue(view: ClusterView, queue: QueueRecord, logs?: QueueL
   const inSync = othersInSync(view, queue)
   const isLeaderless = inSync === 0
   if (!complete.includes(view.self)) return { kind: isLeaderless ? 'wait' : 'follow' }
-  if (inSync >= (needsMajority(queue) ? replicasMin(queue) : 1)) return { kind: 'follow' } // COMPARE-3
+  if (inSync >= (needsMajority(queue) ? replicasMin(queue) : 1)) return { kind: 'follow' }
 
   if (logs === undefined) {
     // YIELD-2. While another node can lead, only a complete replica takes this node's place.
@@ -106,8 +106,9 @@ function yieldToFurthest(self: NodeId, queue: QueueRecord, logs: QueueLogs): Ver
   }
   if (furthest.node === self) return undefined
 
-  const reachableNodes = logs.peers.filter(({ node }) => queue.syncSet.includes(node)) // OUTAGE-1
-  const notBehind = answers.flatMap(({ node, position }) => (isNotBehind(wholePart(position), logs.own) ? node : [])) // YIELD-5
+  const reachableNodes = logs.peers.filter(({ node }) => queue.syncSet.includes(node))
+  // At most one of two disks is older, so a log that is not behind is complete.
+  const notBehind = answers.flatMap(({ node, position }) => (isNotBehind(wholePart(position), logs.own) ? node : []))
   return {
     kind: 'yield',
     command: { kind: 'yieldReplica', uid, epoch, node: self, to: furthest.node, reachableNodes, notBehind },

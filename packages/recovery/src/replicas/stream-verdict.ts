@@ -121,7 +121,7 @@ export function mustUnverifyFollower(evidence: FollowerEvidence): boolean {
 function soundestReplica(evidence: StreamEvidence): NodeId | undefined {
   const answers = answersOf(evidence, otherCompleteReplicas(evidence))
   const ofReachable = answers.filter(({ node }) => evidence.reachable.has(node))
-  return soundestAmong(evidence, ofReachable) ?? soundestAmong(evidence, answers) // LEAD-1
+  return soundestAmong(evidence, ofReachable) ?? soundestAmong(evidence, answers)
 }
 
 function soundestAmong(evidence: StreamEvidence, answers: readonly Answer[]): NodeId | undefined {
@@ -130,17 +130,19 @@ function soundestAmong(evidence: StreamEvidence, answers: readonly Answer[]): No
   const isUnverified = own.isUnverified && !isNewStream
   if (!isUnverified && !isDamaged(own)) return self
 
-  const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex) // LEAD-2
+  const isLonger = (other: Answer): boolean => isUnverified && isExtension(other, own, other.commonIndex)
   const isShorter = (other: Answer): boolean => isExtension(own, other, other.commonIndex)
 
-  const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other)) // LEAD-1
+  // One verified and undamaged replica decides.
+  const trusted = answers.find((other) => !other.isUnverified && !isDamaged(other))
   if (trusted !== undefined) return isDamaged(own) || isLonger(trusted) ? trusted.node : self
   const isAnyMissing = answers.length < otherCompleteReplicas(evidence).length
   if (isAnyMissing && !mayDecideAmongCuts(evidence, answers)) return undefined
 
   const longestFirst = answers.toSorted((a, b) => b.endIndex - a.endIndex)
-  const undamaged = longestFirst.filter((other) => !isDamaged(other) && !(isLost(other) && isShorter(other))) // LEAD-4
-  const mustYield = isDamaged(own) && !undamaged.some(isShorter) // LEAD-3
+  // A lost log may lack any number of confirmed chunks.
+  const undamaged = longestFirst.filter((other) => !isDamaged(other) && !(isLost(other) && isShorter(other)))
+  const mustYield = isDamaged(own) && !undamaged.some(isShorter)
   const [replacement] = mustYield ? undamaged : []
   return (replacement ?? longestFirst.find(isLonger))?.node ?? self
 }

@@ -147,7 +147,7 @@ export class ConnectionLimiter {
     slot.isGranted = true
   }
 
-  /** LIMITER-1 */
+  /** Between nodes the lower id goes first, so the other node counts its pending requests. */
   #answer(key: string, isBefore: boolean): Counts {
     const taken = this.#taken.get(key)
     if (taken === undefined) return [0, 0]

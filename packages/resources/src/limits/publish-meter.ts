@@ -93,7 +93,7 @@ export class PublishMeter {
 
   /** Hot. Whether a publish may pass now. The caller then calls `count`, or otherwise `wait`. */
   isOpen(): boolean {
-    if (this.hasWaiters) return false // METER-2
+    if (this.hasWaiters) return false // Waiting publishes pass before any new one.
     if (this.#hasTokens) return true
     this.#fill()
     return this.#hasTokens
@@ -107,14 +107,14 @@ export class PublishMeter {
     this.#bytesLeft -= bytes
   }
 
-  /** METER-3 */
+  /** Counts a publish that never waits, such as an MQTT will. Later publishes wait longer for it. */
   countForced(bytes: number): void {
     this.#fill()
     const { messagesPerSecond, bytesPerSecond } = this.#rates
     const isFarAhead =
       this.#forcedMessages > messagesPerSecond * FORCED_DEBT_SECONDS_MAX ||
       this.#forcedBytes > bytesPerSecond * FORCED_DEBT_SECONDS_MAX
-    if (isFarAhead) return // METER-4
+    if (isFarAhead) return // A network failure must not lock a whole fleet out.
 
     this.count(1, bytes)
     this.#forcedMessages += 1

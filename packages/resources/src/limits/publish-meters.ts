@@ -71,7 +71,7 @@ export class PublishMeters {
     return owners.flatMap((owner) => this.#meterOf(owner) ?? [])
   }
 
-  /** METER-3 */
+  /** Counts a publish that never waits, such as an MQTT will. */
   countForced(vhost: string, user: string, bytes: number): void {
     for (const meter of this.of(vhost, user)) meter.countForced(bytes)
   }
@@ -117,7 +117,7 @@ export class PublishMeters {
 
     const { clock, timers } = this.#options
     const throttled = (): void => {
-      if (metered.sharedWith === undefined) this.#ask([metered]) // RATESHARE-1
+      if (metered.sharedWith === undefined) this.#ask([metered]) // An even share of the rate is too small.
     }
     const meter = new PublishMeter(owner, limits, this.#evenShareOf(limits), { clock, timers, throttled })
     const used = { messagesPerSecond: 0, bytesPerSecond: 0 }
@@ -170,7 +170,7 @@ export class PublishMeters {
     const { meter, used, wasThrottled, sharedWith } = metered
     if (sharedWith !== undefined && !sharedWith.has(from)) {
       sharedWith.add(from)
-      this.#options.timers.soon(() => this.#ask([metered])) // RATESHARE-1
+      this.#options.timers.soon(() => this.#ask([metered]))
     }
     return [used.messagesPerSecond, used.bytesPerSecond, wasThrottled || meter.hasThrottled ? 1 : 0]
   }

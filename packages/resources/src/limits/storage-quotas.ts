@@ -36,7 +36,7 @@ const REFRESH_MS = 10
 /** A node that refuses messages asks this often whether the other nodes have freed space. */
 const REFUSING_REFRESH_MS = 100
 const REFUSAL_LOG_MS = 60_000
-/** QUOTA-3 */
+/** A node that has admitted this part of a limit makes the others ask for its totals at once. */
 const REPORTED_FRACTION = 1 / 16
 
 /** Bytes that this node has sent on, and that appear in the totals only later. */
@@ -73,11 +73,13 @@ interface Quota {
 function freeBytes(quota: Quota, isInTransit: boolean): number {
   const { maxBytes, here, elsewhereBytes, elsewhereInTransitBytes, sent, measured } = quota
   const usedBytes = here.bytes + here.admittedBytes + elsewhereBytes + sent.toStreams - measured.toStreams
-  return maxBytes - usedBytes + (isInTransit ? here.inTransitBytes + elsewhereInTransitBytes : 0) // QUOTA-2
+  // A message in transit must not wait for the space that it takes itself.
+  return maxBytes - usedBytes + (isInTransit ? here.inTransitBytes + elsewhereInTransitBytes : 0)
 }
 
 function fits(quota: Quota, bytes: number, isInTransit: boolean): boolean {
-  const neededBytes = isInTransit ? Math.min(bytes, quota.maxBytes) : bytes // QUOTA-2
+  // A message in transit can have grown beyond the limit, as by `x-death`.
+  const neededBytes = isInTransit ? Math.min(bytes, quota.maxBytes) : bytes
   return neededBytes <= freeBytes(quota, isInTransit)
 }
 
@@ -289,7 +291,6 @@ export class StorageQuotas {
     quota.refresh = { timer, delayMs }
   }
 
-  /** QUOTA-3 */
   #reportGrowth(quota: Quota): void {
     if (!this.#isRunning || quota.unreportedBytes < quota.maxBytes * REPORTED_FRACTION) return
     quota.unreportedBytes = 0

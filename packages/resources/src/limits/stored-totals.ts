@@ -130,7 +130,7 @@ export class StoredTotals implements QueueUsage {
     return this.#rows.get(uid)?.bytes ?? 0
   }
 
-  /** Hot. TOTALS-1 */
+  /** Hot. Called only when messages enter or leave this node. */
   add(uid: QueueUid, bytes: number, messages: number): void {
     const latest = this.#latest
     const row = latest !== undefined && latest.uid === uid ? latest : this.#rowOf(uid)

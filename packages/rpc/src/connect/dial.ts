@@ -194,7 +194,7 @@ function dialNow(given: DialOptions): Dialing {
   }
 }
 
-/** NAMED-1 */
+/** The port may be only a guess, and nodes of different clusters can share a cookie. */
 function isExpected(name: string, { expectedName = name }: PeerAddress): boolean {
   return expectedName.endsWith('@') ? name.startsWith(expectedName) : name === expectedName
 }

@@ -55,7 +55,7 @@ const TAKEOVER_WAIT_MS = 60_000
 export interface CopySource {
   /** With a uid, only the copies of that queue. */
   copies(uid: QueueUid | undefined): Iterable<LocalCopy>
-  /** SAVED-4 */
+  /** The empty copies by which a former leader resolves those of its mirrors. */
   finishedCopies?(uid: QueueUid): readonly SavedCopy[]
   /** The dry run of republishing `share`. Undefined if the source has no such copy. */
   preview(id: string, share: Contents, planned: PlannedLoad, isForced: boolean): Promise<RepublishPreview | undefined>
@@ -300,7 +300,7 @@ export class CopyRegistry {
         const isResolved = decision.action === 'discard'
         if (!isRepeated) records.set(copy.id, { ...this.describe(copy), decision, isResolved })
         else if (decision.skipsDeleted === false)
-          records.set(copy.id, { ...earlier, decision }) // DECISION-4
+          records.set(copy.id, { ...earlier, decision }) // Only a later decision declares a deleted queue again.
         else if (decision.isForced === true && earlier.decision !== undefined) {
           records.set(copy.id, { ...earlier, decision: { ...earlier.decision, isForced: true } })
         }
@@ -390,7 +390,7 @@ export class CopyRegistry {
     })
   }
 
-  /** DECISION-2 */
+  /** A resolved copy is forgotten once every member has answered, and none has an unresolved copy of its queue. */
   async #prune(): Promise<void> {
     const { metadata } = this.#options
     if (this.#decisions.records.size === 0) return

@@ -40,7 +40,7 @@ export interface PreviewQuestion {
   readonly id: string
   readonly share: Contents
   readonly planned: PlannedLoad
-  /** DECISION-5 */
+  /** The decision also republishes messages that may undo the deletion of a compaction key or a retained topic. */
   readonly isForced: boolean
 }
 

@@ -29,7 +29,7 @@ export interface Decision {
   readonly nodes: readonly NodeId[]
   /** DECISION-4. Older versions omit it. */
   readonly skipsDeleted?: boolean
-  /** DECISION-5 */
+  /** The decision also republishes messages that may undo the deletion of a compaction key or a retained topic. */
   readonly isForced?: boolean
 }
 
@@ -67,7 +67,7 @@ export interface LocalCopy {
   readonly contents: Contents
   /** The part of `contents` that needs no republishing, because the queue has had it. */
   readonly stored?: Contents
-  /** SAVED-5 */
+  /** The messages of commits that this replica has enqueued, and that another may only have prepared. */
   readonly enqueuedParts?: readonly EnqueuedPart[] | undefined
   /** The messages that have yet to be republished, and their size on disk. */
   readonly messages: number
@@ -93,7 +93,7 @@ export interface SavedCopy extends LocalCopy {
   readonly isFinished?: boolean
 }
 
-/** SAVED-4 */
+/** The empty copy by which a former leader without files resolves the copies of its mirrors. */
 export function finishedCopy(led: Pick<SavedCopy, 'node' | 'uid' | 'lineage' | 'mayHaveMore'>): SavedCopy {
   const identity = {
     id: `led-${led.lineage}-${led.uid}`,
@@ -131,7 +131,7 @@ export function sizeOf(contents: Contents): number {
   return countOf(Object.values(contents).flat())
 }
 
-/** SAVED-1 and SAVED-2 */
+/** A message belongs to the first copy that has it in this order, in which resolved copies come first. */
 function isAhead(one: SavedCopy, other: SavedCopy): boolean {
   if (one.node === other.node && one.id === other.id) return false
   const [own, others] = [rankOf(one), rankOf(other)]
@@ -152,7 +152,7 @@ function rankOf({ isResolved, isDamaged, isStarted, decision, lost, node }: Save
   ]
 }
 
-/** SAVED-4 */
+/** A former leader has settled the messages that only its mirrors have. */
 function answersFor(leader: SavedCopy, mirror: SavedCopy): boolean {
   const isOwnLeader = leader.node !== mirror.node && mirror.lost?.leader === leader.node
   if (!isOwnLeader || leader.lineage !== mirror.lineage) return false
@@ -182,7 +182,7 @@ function shifted(runs: Runs, distance: number): Runs {
   return runs.map(([first, count]) => [first + distance, count])
 }
 
-/** SAVED-3 */
+/** An index names the same message only in an epoch that both histories share. */
 function isSameOrigin(one: SavedCopy, other: SavedCopy, origin: string): boolean {
   if (one.vhost !== other.vhost || one.kind !== other.kind) return false
   if (one.lineage === other.lineage) return true

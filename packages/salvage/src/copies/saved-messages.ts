@@ -101,7 +101,7 @@ export class SavedMessages {
     // A stream's log that has not been compared yet has no files to decide on.
     const saved = copies.filter(({ isResolved, messages }) => isResolved || messages > 0)
 
-    // DECISION-4
+    // A deleted queue is declared again only by a decision that named it after its deletion.
     const deleted = new Set(
       saved.flatMap(({ uid, isTargetDeleted, isResolved }) => (isTargetDeleted && !isResolved ? uid : [])),
     )

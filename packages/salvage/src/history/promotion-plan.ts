@@ -43,13 +43,13 @@ export function firstUnknownToNewSite(
   promotedIndex: number | undefined,
   winner: History,
 ): number {
-  if (promotedIndex === undefined) return 0 // PLAN-4
+  if (promotedIndex === undefined) return 0 // Without that index, the new site may lack any message.
   const sharedEpoch = sharedEpochOf(lost, found, winner, promotedIndex)
   const promotedEpoch = epochOfIndex(found, promotedIndex)
   const sharedEnd = sharedEndOf(lost, found, sharedEpoch)
   if (promotedEpoch <= sharedEpoch) return Math.min(promotedIndex + 1, sharedEnd)
 
-  // PLAN-5
+  // An index of an epoch that the lost history lacks covers only what the earlier leaders had.
   const later = found.epochs.filter(({ epoch }) => epoch > sharedEpoch && epoch <= promotedEpoch)
   if (lost === undefined || later.length < promotedEpoch - sharedEpoch) return 0
   return Math.min(sharedEnd, ...later.map(({ leader }) => firstLackedBy(leader, lost)))

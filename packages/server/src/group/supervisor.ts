@@ -90,7 +90,8 @@ export class Supervisor implements AdditionalNodes {
       isNeeded: async (metadata, id) => (await findDependentQueue(metadata, id)) !== undefined,
     })
     process.once('exit', () => {
-      for (const child of this.#children.values()) child.process.kill() // NODE-GROUP-1
+      // The group ends as a whole, like a single node.
+      for (const child of this.#children.values()) child.process.kill()
     })
   }
 
@@ -126,7 +127,7 @@ export class Supervisor implements AdditionalNodes {
   async stop(app?: RunningApp): Promise<void> {
     const processes = this.#all()
     if (processes.length > 0) {
-      // NODE-GROUP-3
+      // The clients of all nodes are closed before any queue stops.
       await Promise.all([app?.closeClients(), askAll(processes, { kind: 'closeClients' }, RESPONSE_MS)])
       await sleep(LAST_RECORDS_MS)
       await Promise.all(processes.map((one) => one.stop()))

@@ -206,7 +206,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     return this.#start()
   }
 
-  /** WIPED-5 */
+  /** A returning disk joins under its old id, and records its metadata as a lost history for salvage. */
   async #startReplaced(replaced: ReplacedNode, state: Booting): Promise<Result<void, StartRefusal>> {
     const { signal } = state.stopAsked
     const onWait = (waitsFor: string): void => {
@@ -217,7 +217,7 @@ export class ApplicationRunner<App extends ApplicationCore, Control extends { st
     return signal.aborted ? this.#notStarted({ kind: 'stopped' }, signal) : this.#start()
   }
 
-  /** RESTORED-2 */
+  /** A node whose data directory is an older copy reports that its logs have lost data. */
   async #startRestored(restored: RestoredNode, stopAsked: AbortSignal): Promise<Result<void, StartRefusal>> {
     const { identity, log } = this.#options
     log.error('data directory restored from an older copy: queues without another replica lack their newer messages', {

@@ -91,7 +91,7 @@ export class Fence {
   /** Calls `go` once the node may continue, in the order of the calls. Otherwise destroys `connection` and calls `dropped`. */
   wait(connection: FencedConnection, go: () => void, dropped?: () => void): void {
     const drop = (): void => {
-      connection.destroy('nodeIsolated', DROPPED_TEXT) // FENCE-1
+      connection.destroy('nodeIsolated', DROPPED_TEXT) // Later output would hide the gap from the client.
       dropped?.()
     }
     this.#waiting.push({ go, drop })

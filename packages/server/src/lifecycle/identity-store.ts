@@ -144,7 +144,7 @@ export class IdentityStore {
     })
     service.onPartition((event) => {
       if (event.kind !== 'outranked') return
-      this.#now = { ...this.#now, knownPromotions: event.knownPromotions } // PROMOTE-2
+      this.#now = { ...this.#now, knownPromotions: event.knownPromotions }
       store()
     })
   }

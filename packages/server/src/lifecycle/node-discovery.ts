@@ -98,7 +98,7 @@ export class NodeDiscovery {
         const { id, contacts } = identity.now
         if (contacts.length > 0) this.#blankId = undefined
         if (formation !== undefined) return { ...this.storedMembership, id, name: self }
-        return { id, name: self, contacts, hasDiscovery: false, ...(id === this.#blankId && { formedAtMs: 0 }) } // SEPARATE-6
+        return { id, name: self, contacts, hasDiscovery: false, ...(id === this.#blankId && { formedAtMs: 0 }) }
       },
       missingPeers: () => this.#missingPeers(),
       resetIfEmpty: (rivals) => this.#resetIfEmpty(rivals),
@@ -187,7 +187,7 @@ export class NodeDiscovery {
     })
   }
 
-  /** IMAGE-2 */
+  /** A standalone node with a new name may be one of several machines from one image. */
   async #leaveImage(): Promise<void> {
     const { identity, membership, isEmpty, storedHash, clock } = this.#dependencies
     const { name, renamedFrom, contacts, founding, formedAtMs = clock.wallMs() } = identity.now
@@ -237,7 +237,7 @@ export class NodeDiscovery {
     const { config, identity, runner } = this.#dependencies
     const { contacts, name: self, formedAtMs, seed } = identity.now
     const unreachable = contacts.filter(({ id }) => runner.service?.reachable(id) === false)
-    if (config.formation === undefined) return unreachable.filter(({ name }) => name === seed).map(withPort) // SEPARATE-6
+    if (config.formation === undefined) return unreachable.filter(({ name }) => name === seed).map(withPort)
     if (formedAtMs !== undefined) return [] // A provisional cluster probes its whole list anyway.
 
     const { nodes, founder } = config.formation

@@ -112,7 +112,7 @@ export function openFence(
   }
   return new Fence({
     clocks: [() => clock.nowMs(), () => clock.wallMs()],
-    staleMs: () => metadata.timing.settings.shortestMs * STALE_HEARTBEATS, // MIXED-1
+    staleMs: () => metadata.timing.settings.shortestMs * STALE_HEARTBEATS,
     scheduler,
     timers,
     mayServe: () => metadata.mayServe(clock.nowMs()),

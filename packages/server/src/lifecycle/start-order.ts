@@ -407,7 +407,7 @@ async function openMessageLog(
   })
   onStop('message log', async () => {
     await opened.log.close()
-    service.sendVitals() // PEERLOG-1
+    service.sendVitals() // Peers remember the last synced block, in order to recognise an older disk.
   })
   await diskRecovery.checkQueueLogs(opened.log, opened.recovered)
   const recovered = await saveForSalvage({

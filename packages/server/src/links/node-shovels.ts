@@ -136,7 +136,7 @@ function deleteFinished(metadata: MetadataService, { component, vhost, name }: P
 }
 
 function allowsLinks(service: MetadataService, broker: Broker): boolean {
-  const isSuspended = service.current.parameter(SUSPENDED_LINKS) !== undefined // DETACH-3
+  const isSuspended = service.current.parameter(SUSPENDED_LINKS) !== undefined
   return !isSuspended && !service.status().isPaused && broker.connectionRefusal === undefined
 }
 

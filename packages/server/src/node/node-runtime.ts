@@ -397,7 +397,7 @@ export class NodeRuntime implements NodeControl {
     if (firstNode !== undefined) return this.#serveInGroup(control, firstNode, state)
     await recordUpgrade(this.#identity)
     state.waitsFor = 'the additional nodes to start'
-    await additionalNodes?.start(control, state.stopAsked.signal) // NODE-GROUP-2
+    await additionalNodes?.start(control, state.stopAsked.signal) // No node accepts clients before all have started.
     state.waitsFor = 'the definitions to load'
     const pending = await this.#loadAndServe(control, state.stopAsked.signal)
     return (running) => {

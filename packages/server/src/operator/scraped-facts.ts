@@ -24,7 +24,8 @@ export async function scrapedFacts(
   // Only the own site counts, so that a broken link between the sites does not report healthy nodes as unreachable.
   const isStandby = standbyMembers.some(({ record }) => record.id === self)
   const groups = byGroup(isStandby ? standbyMembers : members, ({ record }) => record)
-  const others = [...groups].filter(([, group]) => group.every(({ record }) => record.id !== self)) // PROJECTION-1
+  // Monitoring tools know a node group by its first node.
+  const others = [...groups].filter(([, group]) => group.every(({ record }) => record.id !== self))
 
   const connections = connectionSums(broker)
   await nextSlice()

@@ -34,7 +34,7 @@ interface DefinitionDependencies {
 }
 
 export class DefinitionMemory {
-  /** DEFINITIONS-4 */
+  /** Nothing is refused during the start, because a stopped node cannot delete definitions. */
   isStarting = false
   readonly #dependencies: DefinitionDependencies
   readonly #vhostLeases: VhostLeases
@@ -77,14 +77,14 @@ export class DefinitionMemory {
 
   /** The texts are short, because AMQP 0-9-1 cuts a reply at 255 bytes. */
   #obstacleTo(owner: DefinitionOwner, bytes: number): string | undefined {
-    if (this.isStarting) return undefined // DEFINITIONS-4
+    if (this.isStarting) return undefined
 
     const { account, isHeapFull } = this.#dependencies
     const advice = 'delete definitions, or raise vm_memory_high_watermark'
     if (isHeapFull()) return `a node's memory is used up; close connections, ${advice}`
 
     const { definition, remote } = account.node.shares
-    const isRemoteFull = owner !== CLUSTER_WIDE && account.ofVhost(owner).isFull('remote') // DEFINITIONS-5
+    const isRemoteFull = owner !== CLUSTER_WIDE && account.ofVhost(owner).isFull('remote')
     if (isRemoteFull) return `the memory for queues on other nodes (${remote.limitBytes} bytes) is used up; ${advice}`
 
     const { limitBytes } = definition
@@ -104,7 +104,7 @@ export class DefinitionMemory {
     return this.#dependencies.metadata.current.definitionTotals.bytesOf(owner) + this.#pending.bytesOf(owner)
   }
 
-  /** DEFINITIONS-2 */
+  /** Committed definitions are charged even beyond the share. Only a proposal is refused. */
   #update(owner: DefinitionOwner): void {
     if (!this.#exists(owner)) return
     const lease = owner === CLUSTER_WIDE ? this.#clusterLease : this.#vhostLeases.of(owner)
@@ -117,7 +117,8 @@ export function definitionMemoryFilter(memoryOf: () => DefinitionMemory | undefi
   return (command, done, { metadata, propose }) => {
     const memory = memoryOf()
     const growth = metadata.growthOf(command)
-    if (memory === undefined || growth === undefined) return propose(command, done) // DEFINITIONS-3
+    // Deletions and repeated declarations always work.
+    if (memory === undefined || growth === undefined) return propose(command, done)
 
     const text = memory.begin(growth)
     if (text !== undefined) return timers.soon(() => done(fail({ kind: 'refusedByConfiguration', text })))

@@ -61,7 +61,7 @@ export class ConsumerDeparture {
 
   #answered(consumer: Consumer): void {
     if (this.#cancelled === undefined) consumer.handOver()
-    else this.#cancelled.push(consumer) // DEPARTURE-2
+    else this.#cancelled.push(consumer) // The next single active consumer starts after the requeue.
 
     this.#unansweredCount -= 1
     if (this.#unansweredCount > 0) return

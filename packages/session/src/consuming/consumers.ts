@@ -338,7 +338,8 @@ export class Consumers implements Holding {
     const subscription: SuspendedSubscription = {
       isSubscribed: () => this.byTag.get(consumer.options.tag) === consumer,
       consume: (queue, done) => {
-        const grants = host.grants.renew(consumer) // RESUME-2
+        // Resuming is a new subscription, whose permissions are checked again.
+        const grants = host.grants.renew(consumer)
         if (grants !== undefined) this.#consume(consumer, queue, grants, done)
       },
       cancel: (cause) => {

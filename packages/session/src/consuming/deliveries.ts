@@ -134,7 +134,7 @@ export class Deliveries implements ChannelDeliveries {
     return this.#lastRevokedTag > 0
   }
 
-  /** REVOKE-2 */
+  /** Only the highest revoked tag is remembered, so every settled tag below it counts as revoked too. */
   isRevoked(tag: number): boolean {
     return tag > 0 && tag <= this.#lastRevokedTag && this.#unacked.find(tag) < 0
   }

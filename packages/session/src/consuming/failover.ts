@@ -116,7 +116,7 @@ function nextStep({ metadata: service, directory, clock, nodeId }: BrokerContext
   if ((hasExited || hasMoved) && cancelsOnFailover(consumer)) return { kind: 'cancel', cause: 'leaderChanged' }
 
   const isCurrent = service.isCurrent(clock.nowMs()) && !mayMemberReturn(metadata.member(nodeId))
-  if (!isCurrent && !servesAlone) return { kind: 'retry' } // RESUME-2
+  if (!isCurrent && !servesAlone) return { kind: 'retry' } // Permissions are checked against current metadata.
   const queue = directory.get(record)
   return queue.isDown ? { kind: 'retry' } : { kind: 'consume', queue }
 }

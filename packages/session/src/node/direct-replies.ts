@@ -109,7 +109,7 @@ export class DirectReplies {
   deliver(names: readonly string[], message: CheckedMessage): FlowGate[] {
     let copy: Buffer | undefined
     const sharedCopy = (): Buffer => {
-      copy ??= copyContent(message.source, message.contentStart, message.contentEnd) // REPLY-4
+      copy ??= copyContent(message.source, message.contentStart, message.contentEnd) // All addresses share one copy.
       return copy
     }
 

@@ -171,7 +171,7 @@ export class ChannelPublisher implements Publisher {
     else this.#publishInTurn(stamped, 0, bits - start, stamped.length)
   }
 
-  /** REQUEST-4 */
+  /** A publish that finds its connection's share of the turn used up waits for the next one. */
   #publishInTurn(source: Buffer, start: number, bits: number, end: number, following?: FollowingInput): void {
     if (this.#scope.mayRun() || end - start > DEFERRED_BYTES_MAX) {
       this.#publish(source, start, bits, end, following)
@@ -265,7 +265,7 @@ export class ChannelPublisher implements Publisher {
     if (gate === undefined) return false
 
     scope.host.waitAtGate(gate)
-    scope.awaitTurn(this.#publishLater(source, start, end, 0), end - start, gate, 'transit') // TRANSIT-3
+    scope.awaitTurn(this.#publishLater(source, start, end, 0), end - start, gate, 'transit')
     return true
   }
 
@@ -373,7 +373,8 @@ export class ChannelPublisher implements Publisher {
     }
 
     if (confirms !== undefined) this.#lastSeqNo += 1
-    if (host.isForwarder === true && this.#confirms !== undefined) message.persist() // PRESERVE-1
+    // A message that its queue has synced is synced by its targets too.
+    if (host.isForwarder === true && this.#confirms !== undefined) message.persist()
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
 
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
@@ -495,7 +496,7 @@ export class ChannelPublisher implements Publisher {
     prepareSchedule(this.#scope, retry)
   }
 
-  /** ACTIVEMQ-3 */
+  /** A message with a JMS group is published only after its queue has message groups. */
   #retryWithGroups(queue: QueueUid, source: Buffer, start: number, end: number): void {
     const retry = this.#publishLater(source, start, end)
     addGroups(this.#scope, queue, (hasFailed) => {

@@ -221,7 +221,7 @@ export class Transaction {
       throw new Refusal({ kind: 'commitRolledBack', reason: toAmqpError(revocation).text, cause: causeOf(revocation) })
     }
 
-    // REVOKE-3
+    // A commit must not remove a revoked delivery, which another consumer may hold.
     const isRevoked = ({ tag, outcome }: BufferedSettlement) => isRemoval(outcome) && this.#deliveries.isRevoked(tag)
     if (this.#mayCoverRevoked || (this.#deliveries.hasRevoked && this.#settlements.some(isRevoked))) {
       this.rollback()

@@ -267,9 +267,9 @@ export class ChannelScope {
     } else if (run !== undefined && DENIALS.has(error.kind) && maySettle) {
       this.#settleRounds += 1
       this.begin()
-      permissions.settle(() => this.finish(run)) // REQUEST-3
+      permissions.settle(() => this.finish(run))
     } else if (run !== undefined && this.#mayBeStale && (ABSENCES.has(error.kind) || DENIALS.has(error.kind))) {
-      this.refresh(run) // REQUEST-1
+      this.refresh(run) // The local metadata may be stale, so the request runs again after a read barrier.
     } else if (this.doubt !== undefined && ABSENCES.has(error.kind)) {
       this.#refuse({ kind: 'unverified', error, reason: this.doubt })
     } else this.#refuse(error)

@@ -99,7 +99,7 @@ export class OpenPublisher implements ConfirmParts {
     }
     const gate = this.stream.shutGate
     if (gate !== undefined && isTransitFull(host.account)) {
-      host.waitAtGate(gate) // TRANSIT-2
+      host.waitAtGate(gate)
       scope.awaitTurn(() => {}, 0, gate)
       return false
     }
@@ -126,7 +126,6 @@ export class OpenPublisher implements ConfirmParts {
     return this.#passesRateLimits(entryRecords(source, start), end - start) ? undefined : 'batchFull'
   }
 
-  /** METER-1 */
   #passesRateLimits(messages: number, bytes: number): boolean {
     const scope = this.#scope
     const isFirst = !this.#hasChecked
@@ -162,7 +161,8 @@ export class OpenPublisher implements ConfirmParts {
     this.stream.confirm(this, this.#published, true)
     const gate = this.stream.shutGate
     if (gate !== undefined) {
-      this.#scope.broker.dispatcher.transit.charge(gate, this.stream.record.vhost, this.#batchBytes) // TRANSIT-1
+      // An accepted message is never dropped for a budget.
+      this.#scope.broker.dispatcher.transit.charge(gate, this.stream.record.vhost, this.#batchBytes)
       this.#scope.host.waitAtGate(gate)
     }
     this.#batchBytes = 0

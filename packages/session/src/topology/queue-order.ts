@@ -24,7 +24,7 @@ export function findUngrouped(
   targets: readonly QueueHandle[],
 ): QueueUid | undefined {
   const { current: metadata } = scope.broker.metadata
-  if (scope.broker.metadata.servesAlone) return undefined // ACTIVEMQ-3
+  if (scope.broker.metadata.servesAlone) return undefined
   for (const { record } of targets) {
     const queue = metadata.queueByUid(record.uid) // The handle of a former leader keeps an outdated record.
     if (queue === undefined || !needsGroups(queue)) continue

@@ -239,7 +239,7 @@ export class MemoryGuard {
     }
   }
 
-  /** GUARD-8 */
+  /** A large partial message is not read until the vhost's messages in transit have drained. */
   #awaitTransit(connection: GuardedConnection, line: Line): void {
     line.waiting.delete(connection)
     this.#awaitingTransit.add(connection)
@@ -285,7 +285,7 @@ export class MemoryGuard {
     for (const connection of holders.sort((left, right) => bytesOf(right) - bytesOf(left))) {
       if (excessBytes <= 0) return
       excessBytes -= bytesOf(connection)
-      if (connection.hasOrderlyEnd && connection.passAlarm()) continue // FINISH-3
+      if (connection.hasOrderlyEnd && connection.passAlarm()) continue
       this.#refuseInput(connection, 'memoryLimit', 'its incomplete message prolongs a memory alarm')
     }
   }
@@ -356,10 +356,10 @@ export class MemoryGuard {
     pool.hasStalledClient = false
     for (const connection of bytes >= limitBytes * MEASURED_PART ? this.#connections : []) {
       const stalledMs = connection.sink.output.stalledMs?.(nowMs) ?? 0
-      pool.hasStalledClient ||= stalledMs >= STALL_MS // GUARD-10
+      pool.hasStalledClient ||= stalledMs >= STALL_MS
       if (stalledMs >= STALL_MS && prolongsAlarm?.(connection) === true)
-        closable.set(connection, STALL_MS) // GUARD-4
-      else if (stalledMs >= READER_STALL_MS && neededBytes > 0) closable.set(connection, READER_STALL_MS) // GUARD-3
+        closable.set(connection, STALL_MS) // A stalled client could keep the alarm raised indefinitely.
+      else if (stalledMs >= READER_STALL_MS && neededBytes > 0) closable.set(connection, READER_STALL_MS)
     }
     this.#closedCount = excessBytes > 0 ? this.#shedOutput(closable, excessBytes) : 0
   }

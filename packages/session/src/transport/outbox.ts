@@ -314,18 +314,20 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     this.isKnownReader = this.isProven || (isIdle && this.#viewBytes > 0)
     if (!isOverdrawn && (this.isKnownReader || this.#pool.probed === this)) return true
     if (isIdle && this.#pool.hasIdleReserve) return true
-    if (this.isKnownReader && this.#pool.mayExceedReserve(this)) return true // GUARD-10
+    // Stalled clients may hold all of the reserve.
+    if (this.isKnownReader && this.#pool.mayExceedReserve(this)) return true
     this.#pool.waiters.add(this)
     return false
   }
 
   /** `queuedBytes` is the earlier output that the operating system has not accepted yet. */
   #mayWriteNow(bytes: number, queuedBytes: number): boolean {
-    if (queuedBytes > 0) return false // OUTBOX-1
-    if (this.#wasCongested) return false // OUTBOX-2
+    if (queuedBytes > 0) return false // A direct write never overtakes queued output.
+    if (this.#wasCongested) return false // A direct write would not resume the deliveries that wait.
     if (bytes <= OUTPUT_BYTES_SMALL) return true
-    if (this.#pool.isContended) return false // OUTBOX-2
-    return this.#directRound !== this.#turn.round || this.#directBytes < DIRECT_BYTES_MAX // OUTBOX-3
+    if (this.#pool.isContended) return false
+    // A huge message to a fast client must not stall the node.
+    return this.#directRound !== this.#turn.round || this.#directBytes < DIRECT_BYTES_MAX
   }
 
   #countDirect(bytes: number): void {

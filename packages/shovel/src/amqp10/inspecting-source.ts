@@ -282,7 +282,7 @@ export class InspectingSource implements Source, Consumers {
     this.#largestBytes = Math.max(this.#largestBytes, bytes.length)
 
     if (this.#batchBytes <= BATCH_BYTES_MAX) {
-      const needsFetch = mayReturn && !isCertainlyAmqp10(sections) // INSPECT-1, INSPECT-3
+      const needsFetch = mayReturn && !isCertainlyAmqp10(sections)
       this.#batchBytes += bytes.length
       this.#batch.push({ id, bytes, deliveryCount, returned: needsFetch ? sections : undefined })
     } else if (mayReturn) this.#excess.push(id)
@@ -294,7 +294,7 @@ export class InspectingSource implements Source, Consumers {
     }
   }
 
-  /** INSPECT-3 */
+  /** Whether the delivery limit allows another return. */
   #mayReturn(deliveryCount: number): boolean {
     return deliveryCount + SPARE_DELIVERIES <= (this.#options.deliveryLimit ?? Number.POSITIVE_INFINITY)
   }
@@ -321,7 +321,7 @@ export class InspectingSource implements Source, Consumers {
     this.#excess = []
     this.#owner?.turnEnded()
 
-    // INSPECT-2
+    // Another consumer may have taken a returned message, so that basic.get fetched one that was not inspected.
     const strays = this.#strays.splice(0)
     if (strays.length > 0) this.#batchesWithoutProgress += 1
     for (const tag of strays) this.#basic.settle(tag, false, false)

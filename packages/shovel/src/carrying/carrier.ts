@@ -327,7 +327,7 @@ export class Carrier {
   /** In the modes that use no confirms, a message counts as moved once it is written. */
   #settleSent(): void {
     const { ackMode } = this.#options
-    if (ackMode === 'on-confirm') return // SHOVEL-2
+    if (ackMode === 'on-confirm') return // The delivery is acknowledged after the confirm.
     if (this.#isOver || this.#inFlight.unconfirmedCount === 0) return
 
     this.#inFlight.settleSent(ackMode)

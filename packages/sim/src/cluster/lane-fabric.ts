@@ -146,7 +146,8 @@ export class LaneFabric {
     const isFailed = isCut || !left.isAlive || !right.isAlive
     const isUnreachable = isFailed || left.isStopped || right.isStopped
     const session = this.#sessions.get(name)
-    if (isUnreachable && !isFailed && a.isSupervised(b.node) && b.isSupervised(a.node)) return // SUPERVISED-1
+    // A stalled process of a single node group keeps its lanes.
+    if (isUnreachable && !isFailed && a.isSupervised(b.node) && b.isSupervised(a.node)) return
     if (session !== undefined && isUnreachable) {
       session.unreachableSinceMs ??= this.#world.nowMs + this.#world.between(0, SILENCE_MS_MAX / 2)
       if (this.#world.nowMs - session.unreachableSinceMs < SILENCE_MS_MAX / 2) return

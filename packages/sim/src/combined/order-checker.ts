@@ -34,7 +34,7 @@ import type { QueuePlan } from './queue-plan.ts'
 
 /** A leader change or a requeue is known on every healthy replica after this long. */
 const PROPAGATION_MS = 100
-/** SIM-ORDER-11 */
+/** A message that is requeued more often goes to the back of its quorum queue. */
 export const IN_PLACE_MAX = 20
 
 export type Outcome = 'ack' | 'reject' | 'requeue'

@@ -117,7 +117,7 @@ export class CommitLedger {
     return message
   }
 
-  /** ATOMIC-6 */
+  /** A message that a successful commit has settled must not reach a worker that subscribes afterwards. */
   checkDelivery(message: SimMessage, subscribedAtMs: number): void {
     const { id, consumers } = message
     const isBinding = (commit: SimCommit): boolean =>

@@ -67,7 +67,7 @@ export class ExpiryRun {
     cluster.faults.begin(this.mode)
     await cluster.pass(FAULT_MS)
     this.#isRunning = false
-    if (world.chance(0.4)) this.#declare(DEAD_QUEUE, {}) // EXPIRY-5
+    if (world.chance(0.4)) this.#declare(DEAD_QUEUE, {})
     const recoveryMs = await cluster.heal()
     if (this.#find(DEAD_QUEUE) === undefined) await this.#suspendDeadLettering()
     this.#declare(DEAD_QUEUE, {})

@@ -134,7 +134,7 @@ export class DiskRun {
       }
   }
 
-  /** SIM-DISK-4 */
+  /** After a power loss, any two nodes with intact disks must confirm messages in every quorum queue and stream. */
   async #awaitConfirms(): Promise<void> {
     const cluster = this.#cluster
     const names = this.#queues.filter((name) => /^(quorum|stream)/.test(name))

@@ -82,7 +82,7 @@ function revocations(suffix: number): readonly Change[] {
         permissionFor(tenant, closed),
       ],
       command: { kind: 'deleteVhost', name: closed },
-      holds: (metadata) => metadata.permission(tenant, closed) === undefined, // MERGE-5
+      holds: (metadata) => metadata.permission(tenant, closed) === undefined,
     },
   ]
 }

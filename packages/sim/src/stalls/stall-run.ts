@@ -138,7 +138,7 @@ export class StallRun {
     consumer.close()
   }
 
-  /** SIM-STALL-2, SIM-STALL-3 */
+  /** The quorum queue fails over before the second timeout, and a transient queue can be declared again. */
   async #takeOver(round: Round): Promise<void> {
     const { victim, other, contested, replicated } = round
     const hasMoved = (): boolean => this.#record(other, replicated)?.leader !== victim.id
@@ -151,7 +151,7 @@ export class StallRun {
     client.close()
   }
 
-  /** SIM-STALL-4 */
+  /** After both timeouts, the transient queues must be deleted. */
   async #awaitDeletion({ victim, other, queues }: Round): Promise<void> {
     const cluster = this.#cluster
     const timeoutMs = unreachableTimeoutMs(this.#settings)
@@ -170,7 +170,7 @@ export class StallRun {
     stalled?.process.resume()
   }
 
-  /** SIM-STALL-1, SIM-STALL-3 */
+  /** After a short stall, the node must have all its queues and messages, and its clients. */
   async #checkKept(stall: Stall, { owner, queues, contested }: Round): Promise<void> {
     for (const spec of [...queues, contested]) {
       const isReplaced = spec === contested && stall === 'absence'

@@ -35,7 +35,7 @@ export class WorkQueues {
     this.#publish()
   }
 
-  /** SIM-STALL-5 */
+  /** After a short stall, both consumers must have received every message, in order. */
   async check(cluster: SimCluster): Promise<void> {
     this.#isStopped = true
     for (const { received } of this.#clients) {

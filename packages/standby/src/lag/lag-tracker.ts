@@ -59,7 +59,8 @@ export class LagTracker {
     this.#offsetMs = clock.wallMs() - clock.nowMs()
     if (stored !== undefined) {
       const ageMs = clock.wallMs() - stored.localWallMs
-      const atMs = ageMs < 0 ? Number.NEGATIVE_INFINITY : clock.nowMs() - ageMs // AGE-3
+      // A stored time in the future leaves the age unknown.
+      const atMs = ageMs < 0 ? Number.NEGATIVE_INFINITY : clock.nowMs() - ageMs
       this.#point = { assignedAt: stored.assignedAt, confirmedBeforeMs: stored.confirmedBeforeMs, atMs }
     }
 
@@ -82,7 +83,8 @@ export class LagTracker {
   lag(): StandbyLag {
     const { cluster, clock } = this.#options
     const nowMs = clock.nowMs()
-    const point = this.#point?.assignedAt === cluster.current.sites.assignedAt ? this.#point : undefined // AGE-2
+    // A lag holds only for the replicas for which it was measured.
+    const point = this.#point?.assignedAt === cluster.current.sites.assignedAt ? this.#point : undefined
     return {
       ageMs: isDated(point) ? Math.ceil(nowMs - point.atMs) : undefined,
       confirmedBeforeMs: point?.confirmedBeforeMs,
@@ -114,7 +116,7 @@ export class LagTracker {
     const { cluster, clock, timers, self } = this.#options
     const askedAtMs = clock.nowMs()
     const isSetBack = clock.wallMs() - askedAtMs < this.#offsetMs - SETBACK_MS_MIN
-    if (isSetBack && isDated(this.#point)) this.#publish(this.#point) // AGE-3
+    if (isSetBack && isDated(this.#point)) this.#publish(this.#point)
 
     const pollLater = (): void => {
       const delayMs = Math.max(0, askedAtMs + ROUND_INTERVAL_MS - clock.nowMs())
@@ -136,7 +138,8 @@ export class LagTracker {
   #received({ assignedAt, ageMs, confirmedBeforeMs, pendingBytes, obstacle }: LagReport, askedAtMs: number): void {
     this.#reported(pendingBytes, obstacle)
     if (ageMs === undefined || confirmedBeforeMs === undefined) return
-    this.#advance({ assignedAt, confirmedBeforeMs, atMs: askedAtMs - ageMs }) // AGE-1
+    // Counting from the question never shortens the lag.
+    this.#advance({ assignedAt, confirmedBeforeMs, atMs: askedAtMs - ageMs })
   }
 
   #reported(pendingBytes: number, obstacle: Obstacle | undefined): void {
@@ -148,7 +151,7 @@ export class LagTracker {
   #advance(point: SafePoint): void {
     const { cluster } = this.#options
     const { assignedAt, confirmedBeforeMs, atMs } = point
-    if (assignedAt !== cluster.current.sites.assignedAt) return // AGE-2
+    if (assignedAt !== cluster.current.sites.assignedAt) return
 
     const known = this.#point?.assignedAt === assignedAt ? this.#point : undefined
     const isNewer = !isDated(known) || (atMs > known.atMs && confirmedBeforeMs !== known.confirmedBeforeMs)

@@ -54,7 +54,7 @@ export class MarkResponder {
       return
     }
     if (question.round <= this.#lastRound) {
-      respond(ok(this.#uncleanAnswer())) // MARK-2
+      respond(ok(this.#uncleanAnswer())) // A late mark would release later changes with it.
       return
     }
 
@@ -65,7 +65,7 @@ export class MarkResponder {
     this.#markWhenApplied(this.#pending)
   }
 
-  /** MARK-1 */
+  /** Marks only after this node leads every queue that the Raft leader expects it to answer for. */
   #markWhenApplied(pending: PendingMark): void {
     const { cluster, timers } = this.#options
     const { lineage, appliedIndex } = cluster.current
@@ -86,7 +86,8 @@ export class MarkResponder {
       if (reports.length < sources.length || this.#pending !== pending) return
 
       const combined = combine(reports)
-      const isClean = combined.isClean && combined.gaps === gapsAtMark // MARK-3
+      // The mark does not cover a queue that this node has begun to lead since.
+      const isClean = combined.isClean && combined.gaps === gapsAtMark
       this.#end(ok({ ...combined, ...atMark, isClean, lastRound: round, writeCount: this.#writeCount }))
     }
     for (const source of sources) source.mark({ round, mayRelease, releasedRound }, reported)

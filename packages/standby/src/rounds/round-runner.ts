@@ -83,7 +83,7 @@ export class RoundRunner {
       return
     }
 
-    // SERIES-4
+    // The start time precedes the read barrier, so the round knows every queue that had confirmed a message by then.
     const start = { startedAtMs: clock.nowMs(), startedAtWallMs: clock.wallMs() }
     cluster.barrier((error) => {
       if (this.#isStopped) return

@@ -41,7 +41,8 @@ export class RoundSeries {
   }
 
   markFor(round: number): Mark {
-    const released = this.#rounds.at(-2) // SERIES-1, SERIES-3
+    // A change is released only after the next round, whose marks cover the messages on which it depends.
+    const released = this.#rounds.at(-2)
     return { round, mayRelease: this.#rounds.length > 0, releasedRound: released?.round ?? 0 }
   }
 

@@ -49,7 +49,7 @@ export class ClientPause {
     return this.#state === 'serving'
   }
 
-  /** QUIESCE-1 */
+  /** Whether no connection is left, so that every confirm precedes the next mark. */
   get isPaused(): boolean {
     return this.#state === 'paused' && this.#clients.connectionCount === 0
   }
@@ -58,7 +58,8 @@ export class ClientPause {
   follow(): void {
     const { cluster, self } = this.#dependencies
     const { current: metadata } = cluster
-    const hasFinished = metadata.member(self)?.isStandby === true // QUIESCE-3
+    // After a finished switchover the node stays paused until it restarts.
+    const hasFinished = metadata.member(self)?.isStandby === true
     const mustPause = metadata.sites.switchover?.phase === 'paused' || hasFinished
     if (mustPause && this.isServing) this.#pause()
     else if (!mustPause && !this.isServing) this.#resume()
@@ -68,7 +69,7 @@ export class ClientPause {
     this.#timer?.cancel()
   }
 
-  /** QUIESCE-2 */
+  /** Sends the outstanding confirms before it closes the connections, so that publishers repeat nothing. */
   #pause(): void {
     const clients = this.#clients
     this.#dependencies.log.warn('node paused for a change of the primary site: closing client connections')

@@ -109,12 +109,13 @@ export class CopyVerifier {
 
   async #answer({ begunAt, incarnation }: VerifyQuestion): Promise<boolean> {
     const { timers } = this.#options
-    if (incarnation !== this.#options.incarnation) return false // COPYCHECK-2
+    // A restart can drop a damaged message, which no pass would then miss.
+    if (incarnation !== this.#options.incarnation) return false
     if (this.#isReading || !this.#isInProgress(begunAt)) return false
 
     const attempt = this.#attempt?.begunAt === begunAt ? this.#attempt : this.#begin(begunAt)
     return new Promise((resolve) => {
-      const deadline = timers.after(PASS_MS_MAX, () => resolve(false)) // COPYCHECK-1
+      const deadline = timers.after(PASS_MS_MAX, () => resolve(false))
       void this.#pass(attempt).then((isIntact) => {
         deadline.cancel()
         resolve(isIntact)

@@ -67,7 +67,7 @@ export class SwitchoverDriver {
   /** On the Raft leader. The rounds of a series have all begun in the same phase of the same attempt. */
   roundEnded({ sites: { switchover }, complete, isCompleteWhilePaused }: RoundResult): void {
     if (switchover === undefined) return
-    this.#isDue = switchover.phase === 'copying' ? complete !== undefined : isCompleteWhilePaused // SWITCH-1, SWITCH-2
+    this.#isDue = switchover.phase === 'copying' ? complete !== undefined : isCompleteWhilePaused
     if (this.#isDue && !this.#isAdvancing) void this.#advance(switchover)
   }
 
@@ -81,13 +81,13 @@ export class SwitchoverDriver {
 
   async #nextStep({ begunAt, phase, isForced }: Switchover): Promise<Step | undefined> {
     const isVerified = await this.#options.isSiteVerified(begunAt)
-    if (!isVerified) return undefined // SWITCH-5
+    if (!isVerified) return undefined
 
     const problems = await this.#options.listenerProblems()
     if (problems === undefined) return undefined
     if (problems.length > 0) {
       this.#options.log.error('the standby site cannot serve clients: cancelling the switchover', { problems })
-      return { step: 'cancel', reason: 'cannotServe' } // SWITCH-6
+      return { step: 'cancel', reason: 'cannotServe' } // After the last step, the old site could not take over again.
     }
 
     // Definitions can change during a long copy, and the pause is the first step that deletes anything.
@@ -98,7 +98,7 @@ export class SwitchoverDriver {
     if (phase === 'copying') return { step: 'pause' }
     if (isForced) return { step: 'finish' }
 
-    // SWITCH-3
+    // The check before the switchover does not cover the messages that were published since.
     const { nonDurableMessages, unresponsive } = await this.#options.siteLoad()
     if (nonDurableMessages > 0) return { step: 'cancel', reason: 'nonDurableMessages' }
     return unresponsive.length === 0 ? { step: 'finish' } : undefined

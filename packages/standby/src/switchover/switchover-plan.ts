@@ -186,7 +186,7 @@ export class SwitchoverPlanner {
     if (load.unresponsive.length > 0) refusals.push({ kind: 'nodesUnresponsive', nodes: load.unresponsive })
 
     const problems = problemsOf(answers)
-    if (problems.length > 0) refusals.push({ kind: 'cannotServe', problems }) // SWITCH-6
+    if (problems.length > 0) refusals.push({ kind: 'cannotServe', problems })
     const alarmed = answers.filter(({ readiness }) => readiness?.hasAlarm === true).map(({ node }) => node)
     if (alarmed.length > 0) refusals.push({ kind: 'standbyAlarm', nodes: alarmed })
     return refusals

@@ -35,7 +35,7 @@ export function rejection(subject: string, limit: string | undefined, cause: Cau
 }
 
 export class Receipts implements ConfirmSink {
-  /** STOMP-6 */
+  /** Messages without a receipt that wait for a stalled node. They delay only the receipt of DISCONNECT. */
   readonly deferred = new DeferredParts()
   /** Why the last message was rejected, with the storage or memory limit that it has exceeded, if any. */
   lastRejection: { readonly cause: Cause; readonly limit: string | undefined } | undefined = undefined

@@ -155,7 +155,7 @@ export class StompSubscriptions {
     if (queue !== undefined) steps.add(() => channel.deleteQueue({ queue, ifUnused: false, ifEmpty: false }, ignore))
   }
 
-  /** ACTIVEMQ-4 */
+  /** ActiveMQ would split such a topic, but in RabbitMQ it is one routing key. */
   #refuseTopicList(text: string, { exchange, routingKey, ambiguity }: Destination, headers: Headers): void {
     if (ambiguity?.isList !== true) return
     const { known, identity } = this.#dependencies

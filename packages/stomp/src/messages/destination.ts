@@ -39,7 +39,8 @@ export function parseDestination(text: string, topicExchange: string, known: Kno
     return { kind, exchange: topicExchange, routingKey: name, ambiguity: topicAmbiguity(encoded) }
   }
   if (!text.startsWith('/')) {
-    const prefixed = known.hasQueue(text) ? undefined : splitPrefix(text) // ACTIVEMQ-1
+    // An existing queue keeps its literal name, so that its clients and messages stay together.
+    const prefixed = known.hasQueue(text) ? undefined : splitPrefix(text)
     return prefixed === undefined ? checked('queue', text, false) : checked(prefixed.kind, prefixed.name, true)
   }
   const [, prefix, rest = ''] =
@@ -65,7 +66,6 @@ export function parseDestination(text: string, topicExchange: string, known: Kno
   }
 }
 
-/** ACTIVEMQ-4 */
 export function ambiguousTopic(destination: string, { reason }: TopicAmbiguity): StompError {
   return invalid(destination, `${reason}. If this is one routing key, percent-encode it, with %2C for a comma`)
 }

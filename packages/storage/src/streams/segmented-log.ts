@@ -129,7 +129,8 @@ export class SegmentedLog implements StreamLog {
   }
 
   get isUnverified(): boolean {
-    return this.#core.directory.unverifiedFiles.size > 0 || this.segmentCount === 0 // STREAMLOG-6
+    // A log without a segment is new or lost.
+    return this.#core.directory.unverifiedFiles.size > 0 || this.segmentCount === 0
   }
 
   get isOnlyCut(): boolean {

@@ -38,7 +38,8 @@ export class CopyWindow {
 
   /** Returns whether one more copy may be sent. If not, the sender is called after the next `release`. */
   take(message: CopiedMessage, sender: CopySender): boolean {
-    const bytes = message.sentCopies === 0 ? 0 : message.chunk.length // COPIES-2
+    // One copy of each message may always be under way.
+    const bytes = message.sentCopies === 0 ? 0 : message.chunk.length
     if (bytes > 0 && this.#usedBytes + bytes > this.#sizeBytes()) {
       this.#waiting.add(sender)
       return false

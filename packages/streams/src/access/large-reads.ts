@@ -60,7 +60,8 @@ export class LargeReads {
     }
     if (turn !== undefined) this.release(reader)
 
-    const isLate = this.#late.delete(reader) // LARGEREAD-3
+    // A reader that has missed its turn goes before those that have not begun theirs.
+    const isLate = this.#late.delete(reader)
     if (isLate) for (const [other, { isUsed }] of this.#turns) if (!isUsed) this.#skip(other)
     if ((!isLate && this.#waiting.size > 0) || !this.#fits(bytes)) {
       this.#waiting.set(reader, bytes)
@@ -89,7 +90,7 @@ export class LargeReads {
     this.#timers.soon(() => this.#wakeWaiting())
   }
 
-  /** LARGEREAD-2 */
+  /** While others wait, a reader loses a turn that it does not use. */
   tick(): void {
     for (const [reader, turn] of this.#turns) {
       turn.idleTicks = reader.isLoading ? 0 : turn.idleTicks + 1
@@ -97,7 +98,7 @@ export class LargeReads {
     }
   }
 
-  /** LARGEREAD-1 */
+  /** The chunks must fit the share `cache`, unless there is only one. */
   #fits(bytes: number): boolean {
     return this.#turns.size === 0 || this.#bytes + bytes <= this.#account.node.shares.cache.limitBytes
   }

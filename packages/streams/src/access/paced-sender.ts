@@ -76,7 +76,7 @@ export class PacedSender implements CopySender {
   /** Call it when the stream may have lost or regained its leader or its majority. */
   check(): void {
     if (this.#canCommit) this.sendWaiting()
-    else this.#leaveWindow() // COPIES-3
+    else this.#leaveWindow() // A stream that commits nothing holds no part of the window.
   }
 
   sendWaiting(): void {

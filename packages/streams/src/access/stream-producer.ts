@@ -121,7 +121,7 @@ export class StreamProducer {
 
   get takesWrites(): boolean {
     if (this.#state !== 'accepting') return false
-    if (this.#stalledSinceMs === undefined) return true // PRODUCER-7
+    if (this.#stalledSinceMs === undefined) return true // The gate makes publishers wait instead.
     return this.#unansweredBytes < STREAM_BYTES_MAX * this.#account.node.budgetScale
   }
 
@@ -146,7 +146,8 @@ export class StreamProducer {
     const isInTransit = message.isDeadLetter || message.isCommitted
     const pool = this.#pool
     const bytes = message.contentEnd - message.contentStart
-    const isShared = bytes > BATCH_BYTES || (bytes >= SHARED_BYTES_MIN && pool.isFull) // PRODUCER-8
+    // Such a message is held once for all its streams.
+    const isShared = bytes > BATCH_BYTES || (bytes >= SHARED_BYTES_MIN && pool.isFull)
     if (!this.#begin(publisher, bytes, isInTransit, isShared)) return false
 
     if (isShared) this.#shared = pool.share(message, this.#account)
@@ -165,7 +166,7 @@ export class StreamProducer {
   /** As `Stream.publishAs`. Returns false if the message is refused. */
   publishAs(publisher: string, id: number, message: MessageRef): boolean {
     const { buffer, length } = this.#ids
-    if (length > 0 && id <= readU64(buffer, length - 8)) this.seal() // PRODUCER-3
+    if (length > 0 && id <= readU64(buffer, length - 8)) this.seal() // The ids of a batch ascend.
     if (!this.publish(message, publisher)) return false
     this.#ids.u64(id)
     return true
@@ -249,13 +250,13 @@ export class StreamProducer {
     this.#send(undefined)
   }
 
-  /** PRODUCER-1 */
+  /** Sends the unanswered batches again, in order. The leader discards those that its log has. */
   connected(): void {
     this.sender.restart(this.#unanswered)
   }
 
   committed(sequence: number, fenced?: readonly string[]): void {
-    if (fenced !== undefined) this.#fenceAll(fenced) // PRODUCER-5
+    if (fenced !== undefined) this.#fenceAll(fenced) // A publisher learns that it is fenced before any confirm.
     const firstLater = this.#unanswered.findIndex(({ message }) => message.sequence > sequence)
     const answered = this.#unanswered.splice(0, firstLater < 0 ? this.#unanswered.length : firstLater)
     // The buffer of a failed batch is not reused, because a leader on this node may still read it.
@@ -293,7 +294,7 @@ export class StreamProducer {
 
     if (this.#waitingEntries > 0) this.seal()
     const waiting = this.gate.isShut ? [] : this.#unanswered.filter(({ mayWait }) => mayWait)
-    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.current, record) // PRODUCER-6
+    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.current, record)
     if (this.#unanswered.length > (keepsWaiting ? waiting.length : 0)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)

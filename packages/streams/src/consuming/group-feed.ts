@@ -211,7 +211,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     return outcome === 'discard' && this.#subscription.streamOptions.group?.deadLetterExchange !== undefined
   }
 
-  /** GROUPFEED-2 */
+  /** Requeued messages are delivered before any later message, in the order of their offsets. */
   #redeliver(): number {
     const requeued = this.#requeued
     const lookup = this.#lookup
@@ -249,7 +249,7 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     this.#settled()
   }
 
-  /** GROUPFEED-4 */
+  /** A message that the stream has removed meanwhile counts as missed. */
   #finishRemoved(offset: number): void {
     this.#noteGap(1, offset + 1)
     this.#finish(offset)

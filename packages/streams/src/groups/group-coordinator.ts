@@ -143,7 +143,7 @@ export class GroupCoordinator implements StreamCoordinator {
     for (const group of new Set([...this.#store.coordinated(), ...this.#members.keys()])) this.#reconcile(group)
   }
 
-  /** GROUP-6 */
+  /** The members of a node that cannot reach the leader give up the stream, unless that node has connected again. */
   #detach(node: NodeId, { incarnation, sequence, members }: NodeReport): void {
     const greeting = this.#greetings.get(node) ?? { incarnation, sequence }
     if (greeting.incarnation > incarnation || (greeting.incarnation === incarnation && greeting.sequence > sequence))
@@ -256,7 +256,8 @@ export class GroupCoordinator implements StreamCoordinator {
     const position = this.#store.position(group) ?? this.#host.firstOffset
     member.granted = generation
     const sendGrant = (): void => {
-      if (this.#members.get(group)?.includes(member) !== true) return // GROUP-6
+      // A report may have voided the grant before it was committed.
+      if (this.#members.get(group)?.includes(member) !== true) return
       this.#send(member, { kind: 'grant', generation, position, missed, deliveredEnd, finished, rejected })
     }
     this.#store.afterCommit(sendGrant)
@@ -317,7 +318,8 @@ export class GroupCoordinator implements StreamCoordinator {
       this.#reconcile(group)
     } else if (request.start !== undefined && store.position(group) === undefined) {
       if (!store.admit(group, request.user)) return { refusal: 'tooManyGroups' }
-      const start = store.isForgotten(group) ? this.#host.firstOffset : request.start // OBSOLETE-3
+      // A consumer whose position was dropped continues at the first message.
+      const start = store.isForgotten(group) ? this.#host.firstOffset : request.start
       store.write(group, this.#host.record.standby === undefined ? {} : { start }, start)
     }
     const position = store.position(group)

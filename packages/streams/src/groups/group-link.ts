@@ -93,7 +93,7 @@ export class GroupLink implements CoordinatorListener {
     for (const [id, { request }] of this.#requests) this.#send({ kind: 'request', id, request })
   }
 
-  /** GROUP-7 */
+  /** The leader has ignored this node's reports during its absence. */
   greetAgain(): void {
     if (this.#hasGreeted) this.connected()
   }

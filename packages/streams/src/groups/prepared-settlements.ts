@@ -51,7 +51,7 @@ export class PreparedSettlements {
     }
   }
 
-  /** SETTLE-2 */
+  /** Whether the group has a prepared part. It then gets no new holder. */
   isPending(group: string): boolean {
     return [...this.#parts.values()].some(({ part }) => part.settlements.some((each) => each.group === group))
   }
@@ -63,7 +63,7 @@ export class PreparedSettlements {
       const settlements = this.#admit(request.text)
       if (typeof settlements === 'string') return { obstacle: settlements }
       if (request.kind === 'commit') {
-        this.#apply(settlements) // SETTLE-5
+        this.#apply(settlements)
         this.#write(name, undefined) // SETTLE-3 requires a write also if nothing has changed.
         return {}
       }
@@ -76,13 +76,13 @@ export class PreparedSettlements {
     const part = this.#parts.get(name)?.part
     const isApplied = request.kind === 'apply'
     if (isApplied) this.#apply(part?.settlements ?? [])
-    this.#end(name) // SETTLE-3
+    this.#end(name)
     if (!isApplied || part !== undefined) return {}
     // `CommitServer`, SERVE-4
     return this.#dependencies.commits.isDeleted(request.coordinator) ? { obstacle: 'unavailable' } : { isAbsent: true }
   }
 
-  /** SETTLE-4 */
+  /** Cancels the group's prepared settlements, as if the commit had come before its rewind or deletion. */
   cancel(group: string): void {
     for (const [name, entry] of this.#parts) {
       const settlements = entry.part.settlements.filter((each) => each.group !== group)
@@ -104,8 +104,8 @@ export class PreparedSettlements {
     for (const settlement of JSON.parse(text) as GroupSettlement[]) {
       const { holder, generation, isRewound } = this.#store.state(settlement.group)
       const isHolder = isSame(holder, settlement.member) && generation === settlement.generation
-      if (!isHolder) return 'reassigned' // SETTLE-1
-      if (isRewound === true) continue // GROUP-4
+      if (!isHolder) return 'reassigned' // Of two members that received a message, only one commits its result.
+      if (isRewound === true) continue
       const { finished = [], rejected = [] } = this.#merged(settlement)
       if (finished.length + rejected.length > RANGES_MAX) return 'scattered'
       settlements.push(settlement)

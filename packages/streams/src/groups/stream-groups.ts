@@ -160,7 +160,7 @@ export class StreamGroups {
     return link
   }
 
-  /** GROUP-7 */
+  /** The leaders have ignored this node's reports during its absence. */
   #greetIfReturned(): void {
     const { metadata, nodeId } = this.#dependencies
     const returns = metadata.current.member(nodeId)?.returns ?? 0

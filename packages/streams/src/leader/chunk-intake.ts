@@ -275,7 +275,8 @@ export class ChunkIntake {
   }
 
   #addWatched(from: NodeId, batch: Batch, chunk: Buffer): void {
-    const permitted = this.keyWatches.filter(from, batch, chunk) // WATCH-1
+    // Stores the batch without the entries of the watched keys, and nothing of it if the watch is gone.
+    const permitted = this.keyWatches.filter(from, batch, chunk)
     if (permitted === undefined) return
     const { uid } = this.#leader
     const firstOffset = this.#leader.nextOffset + this.#records

@@ -114,7 +114,7 @@ export class LogRestore {
 
   async #copy(log: StreamLog, longest: SourceLog, others: readonly SourceLog[]): Promise<void> {
     const hasAll = Math.max(log.commitIndex, log.commonIndex(longest.epochs, longest.endIndex)) >= longest.endIndex
-    if (hasAll) return // RESORT-5
+    if (hasAll) return
 
     const open = { kind: 'open', session: 0, mirrorsChangedAt: 0, confirmableIndex: longest.endIndex } as const
     await this.#replica.match({ ...open, ...longest }, this.#isWanted)
@@ -129,7 +129,7 @@ export class LogRestore {
     }
   }
 
-  /** RESORT-5 */
+  /** Takes a damaged chunk from another log, and skips it only if none has it. */
   async #nextBatch(
     log: StreamLog,
     longest: SourceLog,

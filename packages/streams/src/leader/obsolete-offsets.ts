@@ -102,11 +102,12 @@ export class ObsoleteOffsets {
     const offset = dependencies.offset(name)
     const text = dependencies.state(GROUP_STATE_PREFIX + name)
     const { holder, isAtStart, deliveredEnd, finished = [], rejected = [] } = parseGroupState(text)
-    if (holder !== undefined || dependencies.hasMembers(name)) return undefined // OBSOLETE-2
+    if (holder !== undefined || dependencies.hasMembers(name)) return undefined
 
     const settledEnds = [...finished, ...rejected].map(([, end]) => end)
     const endOffset = Math.max(Number(offset ?? 0n) + 1, deliveredEnd, ...settledEnds)
-    if (endOffset > dependencies.log().firstOffset) return undefined // OBSOLETE-1
+    // The position still concerns a message that the stream has.
+    if (endOffset > dependencies.log().firstOffset) return undefined
 
     const deletions: TrackingEntry[] = []
     if (offset !== undefined) deletions.push({ kind: 'offset', name, value: undefined })
@@ -119,12 +120,13 @@ export class ObsoleteOffsets {
     const entries = dropped.flatMap(({ deletions }) => deletions)
     const names = dropped.filter(({ hasPosition }) => hasPosition).map(({ name }) => name)
     if (names.length > 0) {
-      entries.push({ kind: 'state', name: page, value: withForgotten(this.#dependencies.state(page), names) }) // OBSOLETE-3
+      entries.push({ kind: 'state', name: page, value: withForgotten(this.#dependencies.state(page), names) })
     }
 
     const head = dropped.reduce((highest, { endOffset }) => Math.max(highest, endOffset), 0)
     if (head > this.#head) {
-      entries.push({ kind: 'head', name: '', value: BigInt(head) }) // OBSOLETE-4
+      // A later leader could otherwise deliver messages that a transaction of the group has settled.
+      entries.push({ kind: 'head', name: '', value: BigInt(head) })
       this.#head = head
     }
     this.#dependencies.track(entries)

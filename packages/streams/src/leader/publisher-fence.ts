@@ -41,7 +41,7 @@ export class PublisherFence {
     if (claim === undefined) return true
 
     const name = PREFIX + publisher
-    if (isClaimUnstored === true && this.#states.get(name) === undefined) return true // PUBLISHER-3
+    if (isClaimUnstored === true && this.#states.get(name) === undefined) return true
     if (this.#states.get(name) === claim) {
       this.#use(name)
       return true
@@ -51,7 +51,7 @@ export class PublisherFence {
     return false
   }
 
-  /** PUBLISHER-2 */
+  /** Every answer names these claims, because an earlier answer may have been lost. */
   fencedClaims(node: NodeId): readonly string[] | undefined {
     const fenced = this.#fenced.get(node)
     return fenced === undefined ? undefined : [...fenced.keys()]

@@ -160,7 +160,7 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
     this.#node.network.later(this.#pump)
   }
 
-  /** STANDBY-STREAM-1 */
+  /** The standby replica receives only committed chunks, so that no failover truncates it. */
   limitIndex(log: StreamLog): number {
     return log.commitIndex
   }
@@ -174,7 +174,8 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
     }
 
     const maySend = this.#window.take(this, this.#traffic)
-    if (!maySend && !this.#window.hasTurn(this, this.#traffic)) this.#feed.dropBuffers() // STANDBY-STREAM-3
+    // Only the feeds that have a turn hold read buffers.
+    if (!maySend && !this.#window.hasTurn(this, this.#traffic)) this.#feed.dropBuffers()
     return maySend
   }
 
@@ -196,7 +197,7 @@ export class StandbyFeed implements FeedFlow, TurnTaker, MarkedStream {
       return
     }
 
-    this.#feed.dropBuffers() // STANDBY-STREAM-3
+    this.#feed.dropBuffers()
     this.#sendCommit()
   }
 

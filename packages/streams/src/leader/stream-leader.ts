@@ -101,7 +101,7 @@ export class StreamLeader implements TimedLeader {
       lateness.check(this)
       this.#advance()
     }
-    replica.maySkip = (damage) => this.#rescue.maySkip(damage) // STREAM-7
+    replica.maySkip = (damage) => this.#rescue.maySkip(damage)
     this.update(record)
   }
 
@@ -184,7 +184,7 @@ export class StreamLeader implements TimedLeader {
     this.#advance()
   }
 
-  /** LATE-5 */
+  /** Readmits the excluded replicas that the stream needs again. */
   #readmitLateReplicas(): void {
     for (const [node, feed] of this.#feeds)
       if (this.#node.slowPeers.lateness.wasLate(node)) this.#changes.grow(node, feed)
@@ -193,7 +193,7 @@ export class StreamLeader implements TimedLeader {
   /** Seals the builder's content as the next chunk. Call `flush` after the last chunk of the turn. */
   append(builder: ChunkBuilder): void {
     if (builder.records > 0 && this.nextOffset > this.log.endOffset) {
-      builder.track(gapEntry(this.log, this.nextOffset)) // OFFSETGAP-2
+      builder.track(gapEntry(this.log, this.nextOffset)) // The gap is recorded, so that counts and lags can omit it.
       this.appendRestored(builder, this.nextOffset, Math.floor(this.#node.clock.wallMs()))
       return
     }
@@ -235,7 +235,7 @@ export class StreamLeader implements TimedLeader {
   receive(from: NodeId, message: Extract<ToLeader, { session: number }>): void {
     const standby = this.#standbyOn(from)
     if (standby !== undefined) {
-      standby.receive(message) // STANDBY-STREAM-2
+      standby.receive(message)
       return
     }
 

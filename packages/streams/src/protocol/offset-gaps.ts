@@ -26,14 +26,15 @@ const { offsetFloor: FLOOR, offsetGaps: GAPS } = INTERNAL_STREAM_STATES
 
 type LogEnd = Pick<StreamLog, 'endOffset' | 'tracking'>
 
-/** OFFSETGAP-1 */
+/** A floor above every offset that the former leader can have used. The next message gets that offset. */
 export function offsetFloorEntry(
   log: LogEnd,
   sites: Metadata['sites'],
   cause: keyof typeof STEPS,
   initialOffset = 0,
 ): TrackingEntry {
-  const firstStep = Math.round(initialOffset / OFFSET_STEP) // OFFSETGAP-5
+  // A replica that takes over may lack the first message, so floors count from the initial offset.
+  const firstStep = Math.round(initialOffset / OFFSET_STEP)
   const lastStep = Math.max(firstStep, Math.round(nextOffsetOf(log) / OFFSET_STEP))
   const step = Math.max(firstStep + stepOf(sites), lastStep + STEPS[cause])
   return { kind: 'state', name: FLOOR, value: String(step * OFFSET_STEP) }
@@ -48,7 +49,7 @@ export function firstOffsetOf(metadata: Metadata, { uid }: QueueRecord): number 
   return isOldNodeAway || isInherited ? stepOf(metadata.sites) * OFFSET_STEP : 0
 }
 
-/** OFFSETGAP-3 */
+/** A log may have missed earlier floors, so each exceeds those of all counted promotions and restores. */
 function stepOf({ promotions, streamRestores = 0 }: Metadata['sites']): number {
   return promotions * STEPS.promotion + streamRestores * STEPS.restore
 }

@@ -113,7 +113,7 @@ export class LocalReplica {
     return log
   }
 
-  /** DIVERGED-6 */
+  /** Saves and removes the chunks after the divergence, because two histories can give one id to two epochs. */
   async #cutDiverged(log: StreamLog, name: StreamName, divergedAt: number): Promise<void> {
     const { current: metadata } = this.#node.metadata
     const first = log.epochs.find(({ epoch }) => historyPointOf(metadata, epoch).index >= divergedAt)
@@ -252,7 +252,7 @@ export class LocalReplica {
   }
 
   #saveFrom(log: StreamLog, name: StreamName, index: number, isWanted: () => boolean): Promise<Discardable> {
-    const isHidden = this.#isReplacing // DIVERGED-4
+    const isHidden = this.#isReplacing
     const cutOff = async (saved: Discardable): Promise<void> => {
       await this.#distrustIfDamaged(log)
       if (!isWanted()) throw new Error('the stream has changed while its log was being saved')

@@ -42,7 +42,7 @@ export class ReleasedIndexes {
     return new ReleasedIndexes(disk, log, entries ?? [])
   }
 
-  /** RELEASED-2 */
+  /** The index counts only as far as the log still has the epoch with which it was stored. */
   indexIn(uid: QueueUid, log: StreamLog): number {
     const entry = this.#entries.get(uid)
     if (entry === undefined) return 0
@@ -96,7 +96,7 @@ export class ReleasedIndexes {
 
     const failure = await this.#disk.replaceFile(FILE, Buffer.from(json)).then(() => undefined, errorMessage)
     if (failure !== undefined && !this.#hasFailed) {
-      this.#log.warn('cannot store the standby stream positions: retrying', { reason: failure }) // RELEASED-1
+      this.#log.warn('cannot store the standby stream positions: retrying', { reason: failure })
     }
     this.#hasFailed = failure !== undefined
     this.#isDirty ||= this.#hasFailed

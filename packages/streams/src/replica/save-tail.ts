@@ -69,7 +69,7 @@ class TailSaver {
         await this.#saveFrom(from)
       } catch (error) {
         if (!(error instanceof DiskFullError) || partIndexes === 1 || !diverged.has(stream.uid)) throw error
-        partIndexes = Math.ceil(partIndexes / 2) // TAIL-2
+        partIndexes = Math.ceil(partIndexes / 2) // Cutting a part off frees the space for the one before it.
         continue
       }
       if (from === firstIndex) return
@@ -90,7 +90,7 @@ class TailSaver {
     }
     try {
       const outcome = await scanRange(log, from, log.endIndex, saveBatch)
-      if (outcome === 'interrupted') throw new Error('the log has changed while it was being saved') // TAIL-1
+      if (outcome === 'interrupted') throw new Error('the log has changed while it was being saved')
       this.hasFoundDamage ||= outcome === 'damaged'
     } catch (error) {
       for (const file of files.toReversed()) await diverged.withdraw(file)

@@ -69,7 +69,7 @@ export class DivergedStreams {
     const { promotions, wasStandby, divergedAt } = history
     const outdated = new Set(history.queues.flatMap(({ uid, isOutdated }) => (isOutdated === true ? uid : [])))
     for (const uid of uids) {
-      if (outdated.has(uid)) continue // WIPED-5
+      if (outdated.has(uid)) continue
       // A log that is still diverged has the chunks of the earlier history, which may need an operator (DIVERGED-5).
       const earlier = diverged.#logs.get(uid)
       if (earlier?.isMoving === true) continue // The rest of the log belongs to the files of that history.
@@ -81,7 +81,7 @@ export class DivergedStreams {
         divergedAt: divergedAt ?? earlier?.divergedAt,
       })
     }
-    await diverged.#writeLogs() // DIVERGED-1
+    await diverged.#writeLogs() // The record must be on disk before the lost history is forgotten.
     return diverged
   }
 

@@ -17,7 +17,7 @@ export const REFUSED = 'the stream refuses them'
 
 export interface SavedEntry
   extends Pick<EntryCursor, 'entryStart' | 'end' | 'filterStart' | 'filterEnd' | 'offset' | 'records'> {
-  /** REPUBLISH-3 */
+  /** All replicas derive this publisher name from the lost history, so the leader stores each entry once. */
   readonly salvageName: string
   readonly named: NamedEntry | undefined
 }
@@ -26,7 +26,7 @@ export interface SavedFile {
   readonly file: string
   readonly chunks: Buffer
   readonly entries: readonly SavedEntry[]
-  /** DECISION-5 */
+  /** The decision also republishes messages that may undo the deletion of a compaction key. */
   readonly isForced: boolean
 }
 
@@ -49,19 +49,19 @@ export interface FilePlan {
 export async function planFile(searches: Searches, saved: SavedFile, plannedBytes = 0): Promise<FilePlan | string> {
   const { bytesMax, compactionKey } = searches.stream.record.settings.stream ?? {}
 
-  // NEWER-1
+  // Saved messages wait if `max-length-bytes` could remove a newer message because of them.
   const removed = bytesMax === undefined ? 'none' : await removedBy(searches, saved.entries, bytesMax - plannedBytes)
   if (removed === undefined) return REFUSED
   if (removed === 'newer') return NO_SPACE
   const removesOlder = removed === 'older'
   if (compactionKey === undefined) return { entries: saved.entries, removesOlder, mayRestoreKeys: false }
 
-  // NEWER-2
+  // Compaction would have removed a message whose key has a newer value, had the histories not forked.
   const superseded = await searches.newer.supersededIn(saved.file, saved.chunks, compactionKey)
   if (superseded === undefined) return REFUSED
   const entries = saved.entries.filter(({ offset }) => !superseded.has(offset))
 
-  // NEWER-3
+  // The search proves nothing if a later message has been removed, because it may have been a deletion.
   const mayRestoreKeys = await searches.newer.mayUndoDeletion(
     saved.chunks,
     new Set(entries.map(({ offset }) => offset)),
@@ -107,7 +107,7 @@ export function storedBytesOf(entries: readonly SavedEntry[]): number {
   let bytes = 0
   for (const [at, { entryStart, end, filterStart, filterEnd, records, salvageName }] of entries.entries()) {
     bytes += end - entryStart + (filterStart < 0 ? 0 : filterEnd - filterStart) + ENTRY_OVERHEAD_BYTES
-    if (records > 1 || salvageName !== entries[at - 1]?.salvageName) bytes += BATCH_OVERHEAD_BYTES // PRODUCER-3
+    if (records > 1 || salvageName !== entries[at - 1]?.salvageName) bytes += BATCH_OVERHEAD_BYTES
   }
   return bytes
 }

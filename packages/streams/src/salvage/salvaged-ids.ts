@@ -80,7 +80,8 @@ export class SalvagedIds {
     let duplicates = 0
     for (; entry.next(); duplicates += 1) {
       const id = ids.readBigUInt64BE(duplicates * ID_BYTES)
-      if (id >= range.nextId && checksums.get(id) !== entryChecksum(entry, this.#states.crc32)) break // SALVAGED-1
+      // Only the same id and checksum make a duplicate.
+      if (id >= range.nextId && checksums.get(id) !== entryChecksum(entry, this.#states.crc32)) break
     }
     if (highest >= range.nextId) range.nextId = highest + 1n
     if (range.nextId > sequence) this.#delete(publisher, range)

@@ -126,7 +126,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     return this.#options.registry.locks.whileHeld(stream, act)
   }
 
-  /** DIVERGED-5 */
+  /** The chunks of a site that has lost to a promotion, and all in the mode `keep`, need an operator's decision. */
   permitFor(file: string): Permit | undefined {
     const set = this.#options.diverged.sets.setOf(file)
     if (set === undefined) return this.#options.mode === 'keep' ? undefined : 'all' // The attempt reports the damage.
@@ -169,7 +169,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     return needsOperator && this.#decisionOn(set) === undefined
   }
 
-  /** DECISION-5 */
+  /** Whether republishing could undo the deletion of a compaction key. */
   #needsForce(set: SavedSet): boolean {
     return (
       this.#progressOf(set).reason === MAY_UNDO_DELETION && this.#options.registry.decisionOn(set.id)?.isForced !== true
@@ -276,7 +276,7 @@ export class SavedStreams implements CopySource, RepublishGate {
     if (decision === undefined || set.isUnnamed) return // Only the name shows which copies have the same messages.
 
     if (this.#staysDeleted(set)) {
-      progress.reason = TARGET_DELETED // DECISION-4
+      progress.reason = TARGET_DELETED
       return
     }
     const isDeclarable = duty.kind === 'own' && this.#isMissing(set)

@@ -50,7 +50,7 @@ export type Permit = 'all' | Contents
 export interface RepublishGate {
   /** Undefined while the file must not be republished. */
   permitFor(file: string): Permit | undefined
-  /** DECISION-5 */
+  /** Whether the decision also republishes messages that may undo the deletion of a compaction key. */
   isForced(file: string): boolean
   /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
   report(file: string, reason: string, outcome?: number | 'damaged'): void
@@ -325,7 +325,7 @@ async function send(
   const raised = new Set<string>()
   for (const entry of entries) {
     const { named } = entry
-    if (named?.isStored === true) continue // REPUBLISH-1
+    if (named?.isStored === true) continue
     if (named !== undefined && mayRaiseSequences && raisesSequence(named, sequences)) {
       append(entry, INTERNAL_PUBLISHERS.salvageAs + named.publisher, named.id)
       raised.add(named.publisher)

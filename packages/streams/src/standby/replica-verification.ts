@@ -45,6 +45,7 @@ export class ReplicaVerification implements LogVerification {
     this.#logs.set(log, verification)
 
     const isRead = yield* verification.pass()
-    return isRead && log.damaged.every((damage) => repair.isLost(damage)) // COPYCHECK-4
+    // Damage is accepted only if no replica has an intact copy.
+    return isRead && log.damaged.every((damage) => repair.isLost(damage))
   }
 }

@@ -57,7 +57,7 @@ export class StandbyMarks implements StandbySource {
     if (releasedRound > 0) this.#releasedRound = releasedRound
 
     for (const stream of this.#unsettled) {
-      stream.releaseMarks(releasedRound) // STANDBY-STREAM-6
+      stream.releaseMarks(releasedRound)
       if (stream.isSettled) this.#unsettled.delete(stream)
       else this.#markStream(stream, round, open)
     }
@@ -133,7 +133,7 @@ export class StandbyMarks implements StandbySource {
     else this.#disconnected.delete(uid)
   }
 
-  /** STANDBY-STREAM-7 */
+  /** A gap keeps the current round from being clean. */
   #countGap(): void {
     this.#gaps += 1
     this.#answer(false)
@@ -142,14 +142,13 @@ export class StandbyMarks implements StandbySource {
   #markStream(stream: MarkedStream, round: number, open: OpenMark): void {
     const markNow = (): void => {
       const index = stream.mark(round)
-      if (!stream.hasStored(index))
-        open.awaited.set(stream, index) // STANDBY-STREAM-4
+      if (!stream.hasStored(index)) open.awaited.set(stream, index)
       else open.awaited.delete(stream)
       if (open === this.#open) this.#answerIfDecided()
     }
 
     open.awaited.set(stream, Number.POSITIVE_INFINITY)
-    stream.preparedParts.whenEnded(markNow) // STANDBY-STREAM-5
+    stream.preparedParts.whenEnded(markNow) // The mark waits for the commit parts that are prepared now.
   }
 
   #answerIfDecided(): void {

@@ -52,7 +52,7 @@ export class StandbyWindow {
 
   sent(bytes: number, traffic: Traffic): void {
     this.#unacknowledgedBytes += bytes
-    if (traffic === 'backlog') this.#node.standbySyncRate.sent(this.#member, bytes) // STANDBY-STREAM-8
+    if (traffic === 'backlog') this.#node.standbySyncRate.sent(this.#member, bytes)
   }
 
   /** The standby member has synced the bytes, or their session has ended. */

@@ -88,8 +88,7 @@ export class CommitCoordinator {
     const requests = others.map(([uid, text]) => [uid, { ...prepare, text }] as const)
     askAll(this.#host.ask, requests, (answers) => {
       const { prepared, refusal } = tallyPrepares(others, answers, required)
-      if (refusal === undefined && !queue.isClosed)
-        this.#decide(own) // DECIDE-1
+      if (refusal === undefined && !queue.isClosed) this.#decide(own)
       else this.#abort(prepared, refusal ?? { kind: 'refused', uid: queue.uid, obstacle: 'unavailable' }, isRepeated)
     })
   }
@@ -147,7 +146,7 @@ export class CommitCoordinator {
     else part.store(text, stored)
   }
 
-  /** DECIDE-2 */
+  /** A new leader makes the decision safe again before any part takes effect. */
   #storeAgain(): void {
     const { part } = this
     this.#state = 'storing'
@@ -207,7 +206,7 @@ export class CommitCoordinator {
     this.#conclude()
   }
 
-  /** DECIDE-4 */
+  /** Whether a queue without the part has applied it. After a partition, another leader may have made it abort. */
   #explainsAbsence(uid: QueueUid): boolean {
     if (this.#mayHaveSplit()) return false
 
@@ -256,8 +255,8 @@ export class CommitCoordinator {
 
     const requests = prepared.map((uid) => [uid, { kind: 'abort', id: part.id, attempt: part.head.attempt }] as const)
     askAll(this.#host.ask, requests, () => {
-      if (isRepeated)
-        part.queue.whenStored((isSafe) => this.#end(isSafe ? refusal : UNKNOWN)) // SERVE-2
+      // An absence is reported only once it is safe.
+      if (isRepeated) part.queue.whenStored((isSafe) => this.#end(isSafe ? refusal : UNKNOWN))
       else this.#end(refusal)
     })
   }

@@ -108,7 +108,7 @@ export class CommitGrouper {
     round.returning = Math.max(0, round.returning - 1)
     const isCrowded = round.running >= ALONE_MAX || round.waiting.length > 0 || round.expected > 0
     if (!isCrowded) {
-      this.#run(round, [member]) // GROUPED-1
+      this.#run(round, [member]) // A few clients never wait for a group.
       return
     }
 
@@ -131,7 +131,7 @@ export class CommitGrouper {
     return round
   }
 
-  /** GROUPED-2 */
+  /** The next group waits briefly for the clients of the earlier one to commit again. */
   #startAfter(round: Round, delayMs: number): void {
     round.timer?.cancel()
     round.timer = this.#dependencies.timers.after(delayMs, () => this.#startWaiting(round))
@@ -145,7 +145,8 @@ export class CommitGrouper {
 
     for (const { commit } of waiting) this.#waitingIn.delete(commit.client)
     const next = this.#openRound(key)
-    const { members, conflicting } = withoutConflicts(waiting) // GROUPED-5
+    // Two members that remove the same message could both publish their result.
+    const { members, conflicting } = withoutConflicts(waiting)
     this.#run(next, members)
     for (const member of conflicting) this.#startAlone(member)
   }
@@ -167,9 +168,10 @@ export class CommitGrouper {
       const nowMs = clock.nowMs()
       this.#ended(round, members.length, nowMs - startMs)
 
-      const mayRepeat = isGroup && outcome.kind === 'rolledBack' // GROUPED-3, GROUPED-4
+      // A group with an unknown outcome may still take effect, so it is not repeated.
+      const mayRepeat = isGroup && outcome.kind === 'rolledBack'
       if (mayRepeat && first.deadlineMs - nowMs >= REPEAT_MS_MIN) this.#dissolve(members, outcome)
-      else for (const { done } of members) done(outcome) // GROUPED-8
+      else for (const { done } of members) done(outcome)
     })
   }
 
@@ -202,7 +204,7 @@ export class CommitGrouper {
     this.#dependencies.timers.soon(() => {
       for (const member of members) {
         const { client, removals } = member.commit
-        const isRequeued = !client.isOpen && removals.size > 0 // GROUPED-7
+        const isRequeued = !client.isOpen && removals.size > 0 // Another worker may now hold the messages.
         if (isRequeued) member.done(rollback)
         else this.#startAlone(member)
       }

@@ -55,7 +55,7 @@ export type CommitPlan =
   | { readonly kind: 'tooLarge' }
 
 export function planOf(shape: CommitShape): CommitPlan {
-  // COMMIT-3, COMMIT-7.
+  // One block is written in one turn, so a long commit is staged.
   const isLong = shape.messages + shape.copies > ONE_BLOCK_WORK_MAX
   const fitsOneBlock = shape.loggedBytes <= GROUP_BYTES_MAX && !isLong
   if (shape.isOnThisNode && fitsOneBlock) return { kind: 'oneBlock' }
@@ -65,12 +65,12 @@ export function planOf(shape: CommitShape): CommitPlan {
   const isOneRecord = shape.soleQueueAcks > 0 && shape.soleQueueAcks <= ONE_RECORD_ACKS_MAX
   if (isOneRecord) return { kind: 'acknowledgements' }
 
-  // COMMIT-7
+  // Two phases write all messages in one turn too.
   const hasManyCopies = shape.copies > TWO_PHASE_COPIES_MAX && !shape.isRestOfStaged
   const isLarge = shape.copiedBytes > TWO_PHASE_BYTES_MAX || hasManyCopies
   if (isLarge || shape.hasStreamTarget) return shape.isRestOfStaged ? { kind: 'tooLarge' } : { kind: 'staged', isLarge }
 
-  // COMMIT-6
+  // A stream cannot store the decision for other parts.
   const isOnlyOneStream = shape.groupStreams === 1 && !shape.hasQueue
   const needsCommitQueue = shape.groupStreams > 0 && !isOnlyOneStream && !shape.hasLastingQueue
   return { kind: needsCommitQueue ? 'twoPhaseInCommitQueue' : 'twoPhase' }

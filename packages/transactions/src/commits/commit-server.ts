@@ -201,9 +201,8 @@ export class CommitServer implements CommitService, CoordinatorHost {
     switch (request.kind) {
       case 'commit':
         if (request.epoch !== queue.epoch)
-          done(UNSENT) // SERVE-3
-        else if (request.isPrepared === true && this.#refusedTicks.has(key))
-          done(UNSENT) // SERVE-5
+          done(UNSENT) // A delayed attempt must not begin after a later one was refused.
+        else if (request.isPrepared === true && this.#refusedTicks.has(key)) done(UNSENT)
         else if (coordinator === undefined) this.#commit(queue, request, done)
         else coordinator.await(done)
         break
@@ -231,16 +230,17 @@ export class CommitServer implements CommitService, CoordinatorHost {
       case 'apply':
         if (part !== undefined) this.#apply(part, done)
         else if (this.isDeleted(request.coordinator)) done(refusal(queue.uid, 'unavailable'))
-        else this.#answerSafely(queue, ABSENT, done) // SERVE-4
+        else this.#answerSafely(queue, ABSENT, done) // The queue cannot tell an earlier application from an abort.
         break
       case 'abort':
         if (part !== undefined) this.#abort(part)
         done(DONE)
         break
       case 'inquire':
+        // Once all parts are applied, an inquiry is refused, so that an older part on a promoted site frees its locks.
         if (coordinator?.part.head.attempt !== request.attempt) this.#refuseInquiry(queue, request, done)
         else if (!coordinator.isApplied) done(UNKNOWN)
-        else this.#answerSafely(queue, refusal(queue.uid, 'unavailable'), done) // SERVE-6
+        else this.#answerSafely(queue, refusal(queue.uid, 'unavailable'), done)
         break
       default:
         assertNever(request)
@@ -266,12 +266,12 @@ export class CommitServer implements CommitService, CoordinatorHost {
     })
   }
 
-  /** SERVE-2 */
+  /** Answers only once the answer is safe, because this node may have been replaced. */
   #answerSafely(queue: CommitQueue, answer: Answer, done: Answered): void {
     queue.whenStored((isSafe) => done(isSafe ? answer : UNKNOWN))
   }
 
-  /** SERVE-5 */
+  /** Only a leader of the commit's epoch or a later one refuses an inquiry, and it then refuses the commit too. */
   #refuseInquiry(queue: CommitQueue, { id, epoch }: Request & { kind: 'inquire' }, done: Answered): void {
     const isForSuccessor = epoch !== undefined && epoch > queue.epoch
     if (isForSuccessor) {
@@ -350,7 +350,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
     this.ended(part)
   }
 
-  /** SERVE-1 */
+  /** Asks the coordinator until it answers, because only its decision ends a prepared part. */
   #resolve(part: PreparedPart): void {
     const { attempt, coordinator, epoch } = part.head
     if (part.queue.isClosed) this.#drop(part)

@@ -310,7 +310,7 @@ export class Committer {
       )
   }
 
-  /** COMMIT-3 */
+  /** A crash preserves one block of the message log whole or not at all. */
   #commitInOneBlock(commit: Commit, demands: Demands, done: CommitDone): void {
     const sources = present(this.#localSources(commit), 'COMMIT-3: this node alone has the queues')
     const admitted = this.#admit(demands)
@@ -319,7 +319,7 @@ export class Committer {
       return
     }
 
-    // COMMIT-4
+    // A commit that publishes needs every message that it acknowledges, so that a result is published once.
     const lacksMessage = ([queue, { acks }]: LocalSource): boolean => !acks.every((index) => queue.isRemovable(index))
     const lacking = demands.size > 0 ? sources.find(lacksMessage) : undefined
     if (lacking !== undefined) {

@@ -65,7 +65,7 @@ export class PreparedPart {
     this.#lease = directory.account.ofVhost(queue.record.vhost).lease('transaction')
     this.#lease.resizeAdmitted(work.heapBytes)
 
-    this.#locked = [...removedBy(work.part)].filter((index) => queue.isRemovable(index)) // PART-1
+    this.#locked = [...removedBy(work.part)].filter((index) => queue.isRemovable(index))
     for (const index of this.#locked) queue.lock(index)
     this.#reservation = queue.reserve(work.demand)
     if (head.indexes !== undefined) this.#withhold(head.indexes)
@@ -83,13 +83,14 @@ export class PreparedPart {
 
     const work = workOf(directory, queue, text)
     const addsMessages = work.part.records.length + work.demand.count > 0
-    const admitted = addsMessages ? queue.admitAll(work.demand) : undefined // COMMIT-1
+    // The queue admits all messages before any is written.
+    const admitted = addsMessages ? queue.admitAll(work.demand) : undefined
     if (typeof admitted === 'string') return admitted
     if (addsMessages && !queue.isStored) return 'unavailable' // DRIVER-8, DISKPAUSE-1. The client's node repeats the commit.
 
     const removed = [...removedBy(work.part)]
     if (removed.some((index) => queue.isLocked(index))) return 'busy'
-    if (work.part.isStrict && !removed.every((index) => queue.isRemovable(index))) return 'removed' // COMMIT-4
+    if (work.part.isStrict && !removed.every((index) => queue.isRemovable(index))) return 'removed'
 
     return new PreparedPart(directory, queue, id, { ...head, chunks: Math.ceil(text.length / CHUNK_CHARACTERS) }, work)
   }
@@ -130,7 +131,7 @@ export class PreparedPart {
     return work !== undefined && !(this.#hasBegun && work.part.records.length === 0)
   }
 
-  /** PART-4 */
+  /** Whether the messages may be written before their decision is safe, because that changes nothing else. */
   get isInvisibleUntilSafe(): boolean {
     const work = this.#work
     if (work === undefined || !this.queue.isReady) return false
@@ -242,7 +243,7 @@ export class PreparedPart {
     const first = queue.nextIndex
     const indexes = part.records.map((_, at) => {
       const earlier = before?.[at]
-      return earlier !== undefined && queue.holds(earlier) ? earlier : ((first + at) as LogIndex) // PART-2
+      return earlier !== undefined && queue.holds(earlier) ? earlier : ((first + at) as LogIndex)
     })
     this.update({ indexes })
     this.#withhold(indexes)
@@ -256,7 +257,7 @@ export class PreparedPart {
     CommitQueue.writeAdmitted(reservations, () => readMessages(this.#directory, part, write))
   }
 
-  /** PART-3 */
+  /** The messages are delivered only after the part is deleted, so a missing one was never consumed. */
   #withhold(indexes: readonly LogIndex[]): void {
     if (indexes.length === 0) return
     const first = indexes.reduce((lowest, index) => Math.min(lowest, index), Number.POSITIVE_INFINITY)

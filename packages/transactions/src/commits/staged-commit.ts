@@ -104,7 +104,7 @@ export class StagedCommit {
     readPublish(publish, message)
     const isStaged = ({ kind }: QueueHandle): boolean => kind === 'stream' || this.#isLarge
     const isDecision = ({ record }: QueueHandle): boolean =>
-      isTransactionQueue(record.name) && headerLookup(message)(TRANSACTION_OUTCOME) !== undefined // STAGED-6
+      isTransactionQueue(record.name) && headerLookup(message)(TRANSACTION_OUTCOME) !== undefined
     const targets = publish.targets.filter(isStaged)
     const rest = publish.targets.filter((target) => !isStaged(target) || isDecision(target))
     if (targets.length > 0)
@@ -139,7 +139,7 @@ export class StagedCommit {
           rolledBack(queue, this.#current(queue)[0]?.takesPublishes ? 'refused' : 'unavailable', firstFailure?.cause),
         )
       else if (at < this.#staged.length) this.#stage(queue, at)
-      else this.#decide(queue) // STAGED-1
+      else this.#decide(queue)
     }
     const answered = (isSafe: boolean, failure?: PartFailure): void => {
       unanswered -= 1
@@ -179,8 +179,9 @@ export class StagedCommit {
       targets: publish.targets.flatMap(({ record }) => this.#current(record)),
     }))
     const staged = new Map<QueueHandle, Demand>()
+    // The targets admit the staged messages before the decision.
     for (const [{ record }, demand] of this.#demands)
-      for (const target of this.#current(record)) if (target.kind !== 'stream') staged.set(target, demand) // STAGED-2
+      for (const target of this.#current(record)) if (target.kind !== 'stream') staged.set(target, demand)
     const commit = { ...this.#commit, publishes: [...rest, { ...decision, delayMs: NO_TTL }], staged }
     this.#host.commitRest(commit, (outcome) => {
       if (outcome.kind === 'committed') this.#awaitRelease(queue)
@@ -195,7 +196,7 @@ export class StagedCommit {
     this.#done(outcome)
   }
 
-  /** STAGED-4 */
+  /** The commit succeeds only when every target has confirmed, so that later publishes do not overtake it. */
   #awaitRelease({ uid }: QueueRecord): void {
     const { ask, timers } = this.#host
     let isOver = false

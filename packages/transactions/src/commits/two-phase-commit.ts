@@ -140,7 +140,7 @@ export class TwoPhaseCommit {
 
     const [uid, own] = first
     const record = metadata.queueByUid(uid)
-    const canDecide = record === undefined || !isStream(record) || others.length === 0 // COMMIT-6
+    const canDecide = record === undefined || !isStream(record) || others.length === 0
     if (!canDecide) {
       this.#end({ kind: 'rolledBack', reason: 'its queues were deleted', cause: 'queueDeleted' })
       return

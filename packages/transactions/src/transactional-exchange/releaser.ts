@@ -171,7 +171,8 @@ export class Releaser {
   /** `routes` has the targets of the first messages; undefined for one that is to be discarded. */
   #plan(messages: readonly DecidedMessage[], routes: readonly (readonly QueueUid[] | undefined)[]): void {
     const { queue, dependencies } = this.#stored
-    const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), baseIndexOf(queue.record)) // RELEASE-4
+    // Sequences ascend across leaders.
+    const first = Math.max(Number(queue.notes.get(NOTES.releaseSequence) ?? 1), baseIndexOf(queue.record))
     const plan = new ReleasePlan(first, dependencies.metadata.current.lineage)
     this.#table.decided.splice(0, routes.length)
     for (const [at, targets] of routes.entries()) {
@@ -198,7 +199,8 @@ export class Releaser {
       this.#removed = removed.concat(this.#removed)
       return
     }
-    for (const { key } of finished) this.#stored.queue.note(key, '') // RELEASE-3
+    // An earlier deletion would have the messages planned again.
+    for (const { key } of finished) this.#stored.queue.note(key, '')
     for (const decision of removed) decision.open -= 1
     for (const { messages } of this.#unsent.splice(0)) for (const message of messages) this.#dispatch(message)
     for (const feed of this.#feeds.values()) feed.send()

@@ -128,7 +128,7 @@ export class TargetFeed {
   send(): void {
     if (this.#state !== 'idle' || this.isEmpty) return
     if (this.#writer.isCopying) {
-      this.#sendLater() // TARGET-3
+      this.#sendLater() // A new batch would complete the copy at once.
       return
     }
 
@@ -150,7 +150,7 @@ export class TargetFeed {
   #sendBatch(record: QueueRecord): void {
     const stored = this.#stored
     const batch = this.#waiting.slice(0, BATCH_MAX)
-    const floor = batch[0]?.sequence ?? 0 // TARGET-1
+    const floor = batch[0]?.sequence ?? 0
     const confirmed = new Set<PlannedMessage>()
     let [unanswered, bytes, hasFailed] = [1, 0, false]
     const answered = (): void => {
@@ -158,7 +158,7 @@ export class TargetFeed {
       if (unanswered === 0) stored.later(() => this.#endBatch(batch, confirmed, hasFailed))
     }
     const sendOne = (planned: PlannedMessage, read: PeekedMessage | undefined): boolean => {
-      if (hasFailed) return false // TARGET-2
+      if (hasFailed) return false // A stream remembers only its highest sequence, so it must see no gap.
       if (read === undefined) {
         confirmed.add(planned) // The queue reports it as damaged.
         return true

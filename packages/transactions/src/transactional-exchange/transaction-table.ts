@@ -51,8 +51,9 @@ export class TransactionTable {
 
   admit({ id, outcome }: TransactionHeaders, isAdmitted = false): 'taken' | 'duplicate' | 'refused' {
     const first = this.decisions.get(id)?.outcome
-    if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused' // TRANSACTION-1
-    if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // TRANSACTION-2
+    // The first decision stands.
+    if (first !== undefined && outcome !== undefined) return first === outcome ? 'duplicate' : 'refused'
+    if (first !== undefined) return first === 'commit' ? 'taken' : 'refused' // A late message follows the decision.
     // An admitted decision may precede its messages (`StagedCommit`, STAGED-6).
     const isOpen = isAdmitted || this.pending.has(id)
     return isOpen || (outcome === undefined && this.pending.size < PENDING_MAX) ? 'taken' : 'refused'
@@ -88,7 +89,7 @@ export class TransactionTable {
       if (isKept || decision.open > 0) this.#order.push(id)
       else {
         this.decisions.delete(id)
-        remove(decision.index) // TRANSACTION-3
+        remove(decision.index)
       }
     }
     if (this.#oldest * 4 <= this.#order.length) return

@@ -10,7 +10,7 @@ const EXPIRY = `${QUEUES}/leader/expiry`
 export const DATA_REMOVAL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('data', `${REMOVAL}/surplus-nodes.ts`, 'packages/sim/src/members/surplus-nodes.test.ts', {
     'saved-messages-are-deleted': ['saved.length > 0', 'false'],
-    'the-vacated-file-is-not-synced': ['await group.syncDirectory() //', '//', 'NODE-GROUP-5'],
+    'the-vacated-file-is-not-synced': ['newName)\n    await group.syncDirectory()', 'newName)', 'NODE-GROUP-5'],
   }),
   ...faultsIn('data', `${REMOVAL}/own-data.ts`, 'packages/sim/src/formation/automatic-reset.test.ts', {
     'a-node-with-stream-messages-is-reset': ['.endOffset > 0', '.endOffset < 0', 'SEPARATE-4'],

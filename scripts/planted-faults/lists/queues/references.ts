@@ -8,7 +8,7 @@ const SCRIPTED = `${QUEUES}/mirror/message-references.test.ts`
 export const REFERENCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('references', `${QUEUES}/directory/roles/mirror-registry.ts`, SIMULATED, {
     'acknowledges-beyond-a-missed-message': [
-      'this.#answer(replica, KIND_MIRROR_RESTART, undefined)\n      replica.sessionEnded() // REFERENCE-3',
+      'this.#answer(replica, KIND_MIRROR_RESTART, undefined)\n      replica.sessionEnded()',
       '',
       'REFERENCE-3',
     ],

@@ -44,7 +44,7 @@ export const STANDBY_DAMAGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsOf('storage/src/streams/upkeep/stream-verification.ts', STREAM_TEST, {
     'trusts-a-rewritten-segment': [' && this.#unreadSegments(endIndex).length === 0', '', 'READBACK-4'],
-    'ignores-a-truncation': ['this.#verified = new WeakMap() //', '{} //', 'READBACK-4'],
+    'ignores-a-truncation': ['truncations) this.#verified = new WeakMap()', 'truncations) {}', 'READBACK-4'],
   }),
   ...faultsOf('salvage/src/save-for-salvage.ts', NODES_TEST, {
     'old-site-saves-no-damaged-message': ['runsBelow(promoted.damaged, plan.keepFrom)', '[]', 'PLAN-7'],

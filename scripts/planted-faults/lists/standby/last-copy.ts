@@ -15,7 +15,7 @@ function faultsOf(file: string, test: string, patches: Parameters<typeof faultsI
 export const LAST_COPY_FAULTS: readonly PlantedFault[] = [
   ...faultsOf('model/src/apply/node.ts', MODEL_TEST, {
     'removal-ignores-the-standby': ['needsRestore(state, left)', 'false', 'RESORT-1'],
-    'start-ends-the-restore': ['if (queue.isRestoring === true) return // RESORT-2\n  if (', 'if (', 'RESORT-2'],
+    'start-ends-the-restore': ['if (queue.isRestoring === true) return\n  if (', 'if (', 'RESORT-2'],
     'new-site-loses-transient-exchanges': ['hasInheritedChain(own) ?', 'false ?', 'SITE-8'],
   }),
   ...faultsOf('model/src/apply/site.ts', MODEL_TEST, {

@@ -200,7 +200,7 @@ export class Deduplication {
     const steps = setbacks.all
     if (steps.length === 0) return true
 
-    // DEDUP-5
+    // After the clock is set back, an id must not outlast a new one.
     const lifetimeMs = Math.max(this.#longestTtlMs, settings.ttlMs ?? 0) + CLOCK_TOLERANCE_MS
     const outlastsNewId = (wallMs: number): boolean => ids.has(id, wallMs + lifetimeMs)
     const hasLeftIdAhead = ({ lastIndexes, wallMs }: Setback): boolean =>

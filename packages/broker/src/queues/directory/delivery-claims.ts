@@ -97,7 +97,7 @@ export class DeliveryClaims {
     const askOwnHolders = (): number | undefined => {
       if (queue.isClosed || this.#isStopped) return undefined
       const holder = holders.next().value
-      if (holder !== undefined) return CLAIM_COST * this.#claimFor(holder, queue, view) // CLAIM-7
+      if (holder !== undefined) return CLAIM_COST * this.#claimFor(holder, queue, view)
 
       for (const { id } of peers) this.#ask(queue, id, (index) => view.claim(index), answered)
       answered()

@@ -307,7 +307,7 @@ export class MessageDispatcher {
     return this.refusesConfirms && isConfirmed && message.isPersistent && target.record.durable
   }
 
-  /** WAITING-1 */
+  /** Whether earlier publishes wait for this queue. A later one must not overtake them. */
   #isBehindOthers(target: QueueHandle, message: MessageRef): boolean {
     return message.mayWait && !this.#waiting.isEmpty && this.#waiting.has(target.record.uid)
   }
@@ -335,7 +335,8 @@ export class MessageDispatcher {
 
     const { runLength } = message
     const isShared = runLength === 1 && resendCount > 1 && resendCount * message.recordBytes > UNSHARED_BYTES_MAX
-    const shared: SharedRecord | undefined = isShared ? { slab: undefined } : undefined // RESEND-9
+    // The buffers of a fan-out share one copy of the message.
+    const shared: SharedRecord | undefined = isShared ? { slab: undefined } : undefined
     for (let i = 0; i < resendCount; i += 1) {
       const resendBuffer = this.#resendBuffers[i] as ResendBuffer | Stream // i < resendCount.
       for (let position = 0; position < runLength; position += 1) {

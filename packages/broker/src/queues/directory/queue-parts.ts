@@ -296,7 +296,7 @@ export class QueueParts {
    * lost partition, it may hold another message under the same index.
    */
   #isSettled(uid: QueueUid, index: LogIndex, position: Position): boolean {
-    const queue = this.local.find(uid) ?? this.dormant.find(uid) // DORMANT-7
+    const queue = this.local.find(uid) ?? this.dormant.find(uid) // Dormant queues hold messages too.
     if (queue !== undefined) return queue.positionOf(index) !== position
     const replica = this.mirrors.replica(uid)
     if (replica !== undefined) return replica.positionOf(index) !== position

@@ -324,7 +324,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
    */
   askAll(demand: Demand): AdmittedDemand | 'refused' | 'unsafe' | 'expired' {
     const { count, bodyBytes, recordBytes = bodyBytes, isStaged = false, entries } = demand
-    if (this.#queue.isSealed) return 'expired' // EXPIRY-2
+    if (this.#queue.isSealed) return 'expired'
     if (this.#lacksReplicas) return this.#refuse('unsafe', 'tooFewReplicas')
     if (this.isOutOfIndexes && (count > 0 || entries !== undefined)) return this.#refuse('unsafe', 'queueNotReady')
     if (!this.isStored && this.#dependencies.disk.storeLag === 'overdue') return this.#refuse('unsafe', 'queueNotReady')
@@ -425,7 +425,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   }
 
   #ask(message: MessageRef, isConfirmed: boolean): Admittance {
-    if (this.#queue.isSealed && !this.#isAdmitted) return this.#refuse('refused', 'queueDeleted') // EXPIRY-2
+    if (this.#queue.isSealed && !this.#isAdmitted) return this.#refuse('refused', 'queueDeleted')
     if (this.isOutOfIndexes && !this.#isAdmitted) return this.#refuse('unsafe', 'queueNotReady')
     const obstacle = isConfirmed ? this.#confirmObstacle(message) : undefined
     if (obstacle !== undefined) return this.#refuse('unsafe', obstacle)
@@ -485,7 +485,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #mayMoveWithIds({ hasId, idCount }: Deduplication): boolean {
     if (this.#queue.mirrors === undefined || this.#dependencies.disk.diskStall !== 'pause') return false
     const { record } = this.#queue
-    return (hasId || idCount > 0) && record.syncSet.length > Math.max(1, replicasMin(record)) // DEMOTION-2
+    // The queue can move only if enough other replicas remain.
+    return (hasId || idCount > 0) && record.syncSet.length > Math.max(1, replicasMin(record))
   }
 
   /** Hot. `LocalPublisher` is about to write the admitted message, so its id is recorded. */

@@ -247,8 +247,8 @@ export class DormantQueue {
 
   /** DORMANT-3. Whether only the open queue can decide about the message. */
   wakesFor(message: MessageRef, publish: PublishFacts): boolean {
-    if (this.isReplicated) return true // VISIT-2
-    if (hasUsedAllRanges(this.record)) return true // RANGE-3
+    if (this.isReplicated) return true // A dormant replicated queue can confirm nothing.
+    if (hasUsedAllRanges(this.record)) return true
 
     const { settings } = this.record
     if (settings.dormancy !== 'sleeps') return true
@@ -269,7 +269,8 @@ export class DormantQueue {
     const { extensionHook, lengthLimits } = this.#dependencies
     if (!message.isPersistent && QUEUE_TYPES[record.settings.type].isAlwaysDurable) message.persist()
     if (this.wakesFor(message, publish)) return 'mustWake'
-    if (isConfirmed && record.durable && !this.#dependencies.isStored(this.uid)) return 'mustWake' // DRIVER-8
+    // No confirm may depend on a queue whose definition is not stored yet.
+    if (isConfirmed && record.durable && !this.#dependencies.isStored(this.uid)) return 'mustWake'
     if (extensionHook.discards(record.vhost, message)) {
       this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: record })
       return 'discarded'
@@ -301,7 +302,8 @@ export class DormantQueue {
   prepareAppend(isPersistent: boolean): void {
     if (this.#messages === undefined) this.beginEra()
     if (isPersistent && this.isDurable && !this.hasWatermark) this.writeWatermark()
-    if (this.record.standby !== undefined && this.standby.copiesAll && !this.hasWatermark) this.writeWatermark() // QUEUEFEED-6
+    // During a switchover the standby needs the watermark too.
+    if (this.record.standby !== undefined && this.standby.copiesAll && !this.hasWatermark) this.writeWatermark()
   }
 
   /** As `LocalQueue.enqueue`, for a message that `admit` has taken. */

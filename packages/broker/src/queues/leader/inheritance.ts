@@ -93,7 +93,7 @@ export class Inheritance {
     return dormant.hasWatermark ? dormant.reached : undefined
   }
 
-  /** RECEIVED-3 */
+  /** The messages of a promoted standby replica are exempt from `drop-head`, because some may be settled ones. */
   #restoreExemption({ endings }: QueueMachine<LocalRequest>): ExemptMessages | undefined {
     const lastIndex = this.#queue.notes.get(NOTES.exempt)
     if (lastIndex !== undefined) endings.exempt = new ExemptMessages(Number(lastIndex))

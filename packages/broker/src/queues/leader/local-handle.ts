@@ -121,7 +121,8 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   #admitWhileDormant(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): void {
     const { counts, time } = this.#dependencies
     if (this.dormant !== undefined) counts.activity.published(this.uid, time.wholeMs)
-    const isSealed = this.dormant === undefined && isExpiryLossless(this.record) // EXPIRY-3
+    // A publish must not be confirmed for a queue that has expired.
+    const isSealed = this.dormant === undefined && isExpiryLossless(this.record)
     const answer = isSealed || this.hasSteppedDown ? 'refused' : this.dormant?.admit(message, isConfirmed, targets)
     if (answer === undefined || answer === 'discarded') return
 
@@ -133,7 +134,7 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
     const queue = answer === 'mustWake' ? this.#wakeForPublish(targets, message, isConfirmed) : undefined
     if (queue !== undefined) {
       const wakeGate = queue.visit?.woken?.gate
-      if (wakeGate?.isShut === true) targets.wakeGate = wakeGate // VISIT-4
+      if (wakeGate?.isShut === true) targets.wakeGate = wakeGate
       targets.add(queue, queue.admit(message, isConfirmed))
       return
     }

@@ -186,7 +186,7 @@ export class LocalPublisher {
     return parts
   }
 
-  /** FORWARD-7 */
+  /** Keeps a duplicate's message, because the next leader may lack the id of its original. */
   #keepDuplicate(message: MessageRef): void {
     this.#parts.asDuplicate = (tracker) => new DuplicatePublish(tracker, message, this.#messageLog, this.time.wallMs)
   }
@@ -269,7 +269,7 @@ export class LocalPublisher {
     for (let i = 0; i < count; i += 1) {
       const target = admitted[i] as AdmittedMessage // i < count.
       const { queue } = target
-      queue.admission.noteId(target) // DEDUP-1
+      queue.admission.noteId(target) // The id precedes its message, so that no message exists without its id.
       if (target.isUnstored) this.#awaitDefinition()
       if (queue.mirrors !== undefined) parts.mirrored[parts.mirroredCount++] = queue
       if (!isPersistent || !queue.isDurable) continue
@@ -386,7 +386,7 @@ export class LocalPublisher {
     const { appendedSequence, durableSequence } = this.#messageLog
     const parts = this.#parts
     parts.clear()
-    parts.loggedFor = UNREPLICATED // LOGWAIT-2
+    parts.loggedFor = UNREPLICATED // Such a publish always waits for the local sync.
     parts.logSequence = appendedSequence > durableSequence ? appendedSequence : 0
     if (parts.logSequence > 0) this.#turn.logDirty()
     if (durable.some((uid) => !this.#metadata.isStored(uid))) this.#awaitDefinition()
@@ -447,7 +447,7 @@ export class LocalPublisher {
     if (this.#isHung) this.#releaseMoved()
   }
 
-  /** LOGWAIT-2 */
+  /** Whether the disk has hung for longer than a pause, after which publishes to moved queues stop waiting. */
   get #isHung(): boolean {
     return this.#demotion === 'hung' && this.#metadata.ownDisk.diskStall === 'hang'
   }

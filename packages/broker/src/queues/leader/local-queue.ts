@@ -486,7 +486,7 @@ export class LocalQueue {
     this.#expiry.proceed()
   }
 
-  /** EXPIRY-9 */
+  /** A client uses the queue again, so the messages that expired with it become ready. */
   clientReturned(): void {
     this.#expiry?.clientReturned()
   }

@@ -305,7 +305,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   deadlineCame(uid: QueueUid): void {
-    this.handle(uid)?.awake().pump.deadlineCame() // DORMANT-5
+    this.handle(uid)?.awake().pump.deadlineCame()
   }
 
   idleCheckCame(uid: QueueUid): void {
@@ -322,7 +322,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   #cannotExpireYet({ size, record }: DormantQueue): boolean {
     if (size > 0) return awaitsEmptying(record)
-    return isExpiryLossless(record) && this.standbyProgress.isStalledFor(record) // EXPIRY-6
+    // The deletion waits for the standby site.
+    return isExpiryLossless(record) && this.standbyProgress.isStalledFor(record)
   }
 
   askStaged(target: QueueRecord, done: (range: StagedRange | undefined) => void): boolean {

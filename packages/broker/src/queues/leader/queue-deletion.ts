@@ -53,7 +53,7 @@ export function obstacleTo(options: DeleteOptions, ready: number, consumers: num
 export class QueueDeletion {
   /** A deletion has been proposed, and its outcome is not known yet. */
   isUnderWay = false
-  /** DELETE-2 */
+  /** The proposal has no answer and may still take effect, so the queue cannot be used. */
   #isInDoubt = false
   #waiting: (() => void)[] = []
   readonly #queue: DeletableQueue

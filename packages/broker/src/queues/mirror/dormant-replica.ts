@@ -114,7 +114,7 @@ export class DormantReplica {
   follow(record: QueueRecord, node: NodeId): void {
     this.record = record
     this.isAlwaysDurable = QUEUE_TYPES[record.settings.type].isAlwaysDurable
-    this.isInSync = record.syncSet.includes(node) // REPLICA-4
+    this.isInSync = record.syncSet.includes(node) // Only a replica that stays in sync may use the delivery watermark.
     if (record.epoch > this.epoch) this.epoch = record.epoch
   }
 

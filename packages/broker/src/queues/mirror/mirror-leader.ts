@@ -65,9 +65,9 @@ interface TimeoutExtensions {
 }
 
 export class MirrorLeader implements TimedLeader {
-  /** MIRROR-6 */
+  /** A planned move has taken the former leader out of the sync set. Publishes wait for its return. */
   awaitsFormerLeader = false
-  /** MIRROR-7 */
+  /** A converted queue cannot form its group, so its publishes are refused. */
   cannotForm = false
   /** The index that the sync set has, even without a majority (MIRROR-5). Delivery watermarks wait for it. */
   readonly known = new SafeIndex()
@@ -80,7 +80,7 @@ export class MirrorLeader implements TimedLeader {
   readonly #formerMembers: FormerMembers
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
-  /** MIRROR-8 */
+  /** Until then, publishes wait for restarted mirrors instead of being refused. */
   #rejoinUntilMs = 0
   /** Only the first message after an acknowledgement is offered to `PeerLateness`. */
   #offersSample = true
@@ -161,7 +161,8 @@ export class MirrorLeader implements TimedLeader {
     const { record, lastIndex } = this.#queue
     if (record.syncSet.includes(node)) return progress.isInSync && progress.acknowledged >= lastIndex
     if (!this.#host.isRunning(node)) return true
-    if (this.#changes.isExcluded(node)) return progress.isWanted === undefined // VISIT-9
+    // A queue does not stay awake for an excluded mirror that it does not need.
+    if (this.#changes.isExcluded(node)) return progress.isWanted === undefined
 
     // The queue wakes again when the mirror can be reached (VISIT-3), but would have forgotten an operator's command.
     return this.#host.lane(node) === undefined && progress.isWanted === undefined
@@ -222,12 +223,11 @@ export class MirrorLeader implements TimedLeader {
     this.#checkForming()
   }
 
-  /** MIRROR-8 */
   #expectRejoin(): void {
     this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
   }
 
-  /** LATE-5, MIRROR-8 */
+  /** Readmits the excluded mirrors that the queue needs again. */
   #readmitLateMirrors(): void {
     for (const [node, progress] of this.#mirrors) {
       if (!this.#host.slowPeers.lateness.wasLate(node)) continue
@@ -480,7 +480,8 @@ export class MirrorLeader implements TimedLeader {
     this.#changes.close()
     for (const node of this.#mirrors.keys()) this.#sessions.endFill(node)
     this.#host.slowPeers.lateness.check(this)
-    this.#safe.close(isDeleted ? undefined : { cause: 'leaderChanged', queue: this.#queue.record }) // MIRROR-2
+    // The outcome of a waiting publish is unknown, unless its queue was deleted.
+    this.#safe.close(isDeleted ? undefined : { cause: 'leaderChanged', queue: this.#queue.record })
   }
 
   /** Confirms the publishes that have become safe. */

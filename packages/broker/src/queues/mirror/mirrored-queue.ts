@@ -12,7 +12,7 @@ import type { SlowPeers } from './slow-peers/slow-peers.ts'
 export interface MirrorLane {
   readonly writer: BatchWriter
   readonly isCongested: boolean
-  /** LOGBACKLOG-1 */
+  /** The peer's log has too many unsynced bytes, so its mirrors count as congested. */
   readonly hasLogBacklog?: boolean
   /** Sends the written records at the end of the turn. */
   scheduleFlush(): void

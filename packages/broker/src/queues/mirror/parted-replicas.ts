@@ -52,7 +52,7 @@ export class PartedReplicas {
     const queue = this.#options.metadata().queueByUid(uid)
     if (queue?.epoch !== epoch || queue.mirrors.includes(from) || !this.#options.leads(queue)) return
     const awaitsMirrors = (queue.extraStandbys?.diskCount ?? 0) > 0 && queue.syncSet.length <= queue.mirrors.length
-    if (awaitsMirrors) return // SITE-7
+    if (awaitsMirrors) return // A switchover must not leave the queue on fewer disks.
     this.#write(from, KIND_MIRROR_MAY_LEAVE, queue)
   }
 

@@ -177,7 +177,7 @@ export class Replica implements TurnMember {
     this.#reused = ReusedIndexes.of(record, this.#sourceEpoch, this.#lastIndex, leaderEpoch)
   }
 
-  /** Hot. REUSE-2 */
+  /** Hot. Entries name the earlier epoch until all reused indexes are replaced, so that a restart still knows them. */
   get #loggedEpoch(): Epoch {
     return this.#reused === undefined ? this.#epoch : this.#sourceEpoch
   }
@@ -224,7 +224,7 @@ export class Replica implements TurnMember {
 
     this.notes = notes
     this.#producers = new ReplicaProducers(notes)
-    notes.set(NOTES.delivered, '') // REPLICA-4
+    notes.set(NOTES.delivered, '') // A mirror keeps the delivery watermark out of its log.
   }
 
   /** SLEEP-2. Takes over the state of a dormant replica. */
@@ -277,8 +277,8 @@ export class Replica implements TurnMember {
   /** Stores a slice of the requeue notes that precede a replication session. */
   receiveRequeues(epoch: Epoch, { session, wallMs: leaderWallMs, notes }: MirrorRequeues, wallMs: number): void {
     if (this.#requeues?.precedes(epoch, session) !== true) {
-      this.#logSettled() // POSITION-1
-      if (epoch > this.#epoch) this.sessionEnded() // REPLICA-2
+      this.#logSettled() // The log's position must include the earlier epoch's settlements.
+      if (epoch > this.#epoch) this.sessionEnded()
       this.#epoch = epoch
       this.#sessionAheadMs = clockLeadMs(wallMs, leaderWallMs)
       this.#requeues = new ReceivedRequeues(this.notes, epoch, session)
@@ -313,7 +313,8 @@ export class Replica implements TurnMember {
     const stored = this.#messages.runs()
     const commitNotes = notesOfWrittenParts(this.notes)
     const missing = alive.without(stored)
-    if (missing.size > 0) noteSynchronisation(this.#host.messageLog, this.uid, this.notes, stored) // POSITION-8
+    // The log can still be compared at the position at which the synchronisation began.
+    if (missing.size > 0) noteSynchronisation(this.#host.messageLog, this.uid, this.notes, stored)
     this.notes.enterEpoch(this.#loggedEpoch, missing.size === 0)
     this.#takeNotes(notes, missing, commitNotes)
     this.#producers.sessionStarted(epoch, opened)
@@ -328,7 +329,7 @@ export class Replica implements TurnMember {
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
   #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
     const leaderNotes = received.map((note) => inMirrorTime(note, this.#aheadMs))
-    const storable = this.#withheldIds.withhold(leaderNotes, missing, this) // REPLICA-5
+    const storable = this.#withheldIds.withhold(leaderNotes, missing, this) // An id is stored only with its message.
     const skipped = new Set([NOTES.delivered, NOTES.partial, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
     const partial = this.notes.get(NOTES.partial)
@@ -354,7 +355,7 @@ export class Replica implements TurnMember {
       this.settle(stale)
     } else {
       this.#recordSettled(stale)
-      this.#messages.releaseInSlices(stale) // REPLICA-7
+      this.#messages.releaseInSlices(stale)
     }
 
     // Log the settlements before any new message. A resent publish has another index at the new leader, and recovery
@@ -408,7 +409,8 @@ export class Replica implements TurnMember {
     const isLogged = this.#isDurable && isPersistent
     const isNumbered = this.#producers.acceptNext(isLogged)
     if (!isFill) this.#acknowledgements.received(index)
-    if (!isFill && index > this.notes.unprovenIndex) this.notes.markWhole() // POSITION-7
+    // The leader has passed the entry that may be from another history.
+    if (!isFill && index > this.notes.unprovenIndex) this.notes.markWhole()
     this.#scheduleFlush()
 
     this.#messages.releaseUnusableCopy(index)
@@ -509,7 +511,7 @@ export class Replica implements TurnMember {
   /** For a promotion: closes the replica, and returns its messages and the last index. */
   handOver(): { readonly messages: MessageFeed; readonly lastIndex: LogIndex } {
     const lastIndex = this.#lastIndex as LogIndex
-    const hasAllPublishes = this.#producers.isCompleteFor(this.#epoch) // REPLICA-3
+    const hasAllPublishes = this.#producers.isCompleteFor(this.#epoch)
     this.notes.producers.inherited = hasAllPublishes ? { epoch: this.#epoch, lastIndex } : undefined
 
     this.#close()

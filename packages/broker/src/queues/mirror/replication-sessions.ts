@@ -75,7 +75,7 @@ export class ReplicationSessions {
       return
     }
 
-    progress.closed() // REQUEUES-1
+    progress.closed() // The mirror receives nothing else until the last slice opens the session.
     this.#transfers ??= new Map()
     this.#transfers.set(node, new RequeueNoteTransfer(this.#queue.epoch, this.#queue.notes))
     this.#host.scheduleFlush()
@@ -144,7 +144,7 @@ export class ReplicationSessions {
     }
 
     this.#transfers?.delete(node)
-    this.#writeOpen(node, progress, lane, true) // REQUEUES-1
+    this.#writeOpen(node, progress, lane, true)
   }
 
   /** Hot. As `MirrorLeader.append`. */

@@ -34,7 +34,7 @@ export interface CatchUpHost {
   /** True during a switchover, which also copies the transient messages and the delivery watermarks. */
   readonly copiesAll: boolean
   appliedIndex(): number
-  /** SLICED-7 */
+  /** The index of the last command that this node has begun to apply. */
   begunIndex(): number
   /** The most notes for one record. */
   requeueNotesMax(): number
@@ -66,7 +66,7 @@ export class CatchUp {
     return phase === 'comparing' || phase === 'filling' ? phase : 'sent'
   }
 
-  /** REQUEUES-2 */
+  /** A note that changes during the transfer is sent again. */
   noteChanged(note: Note): void {
     this.#requeues?.transfer.noteChanged(note)
   }
@@ -92,7 +92,7 @@ export class CatchUp {
     if (!transfer.isComplete) return bytesOf(slice)
 
     this.#requeues = undefined
-    return bytesOf(slice) + this.#writeOpen(lane, true) // REQUEUES-1
+    return bytesOf(slice) + this.#writeOpen(lane, true)
   }
 
   /** The standby has reported which of the queue's messages it has. */

@@ -101,7 +101,7 @@ export class DeferredChanges {
     let changes: Changes | undefined
     for (let index = first; index < end; index += 1) {
       const position = replica.positionOf(index as LogIndex)
-      if (position === undefined) continue // DEFER-3
+      if (position === undefined) continue // A batch has only settlements of stored messages.
       changes ??= this.#changesOf(copy, this.#lastBatchOf(from))
       changes.settled.add(index)
       this.#withhold(changes, messageLog.recordBytesOf(position))
@@ -148,12 +148,12 @@ export class DeferredChanges {
   marked(from: NodeId, { round, mayRelease, releasedRound }: Mark, withheldBytesMax: number): void {
     this.#lastBatchOf(from).round = round
     const all = this.#batches.get(from) ?? []
-    const kept = all.filter((batch) => batch.round > releasedRound) // DEFER-1
+    const kept = all.filter((batch) => batch.round > releasedRound)
     this.#released.push(...all.filter((batch) => !kept.includes(batch)))
 
     const [oldest, next] = kept
     if (kept.length > MARKED_BATCHES_MAX && oldest !== undefined && next !== undefined) {
-      this.#merge(oldest, next) // DEFER-3
+      this.#merge(oldest, next) // Merging only delays the release of the older batch.
       kept.splice(1, 1)
     }
     assert(kept.length <= MARKED_BATCHES_MAX, 'DEFER-3: a mark adds one batch, so one merge restores the limit')
@@ -246,7 +246,7 @@ export class DeferredChanges {
     }
   }
 
-  /** DEFER-4 */
+  /** Drops the settled messages on which no released change depends. */
   #dropUnprotected(batches: readonly Batch[]): void {
     const dropped = newBatch()
     for (const batch of batches) for (const changes of batch.changes.values()) this.#dropFrom(changes, dropped)

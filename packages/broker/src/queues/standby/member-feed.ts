@@ -322,10 +322,13 @@ export class MemberFeed implements TurnMember {
       this.#waitingBytes += bytes
       return undefined
     }
-    if (this.#opening.size > 0 && this.#catchUps.get(uid)?.phase === 'opening') return undefined // REQUEUES-1
+    // The standby receives nothing else until the last slice opens the session.
+    if (this.#opening.size > 0 && this.#catchUps.get(uid)?.phase === 'opening') return undefined
 
-    const lane = this.#unlisted === undefined ? this.#lane : undefined // QUEUEFEED-7
-    const exemptBytes = this.#largestBytes + this.#bulkBytes - this.#synced.bulkBytes // QUEUEFEED-5
+    // Every queue counts as behind until the list is complete.
+    const lane = this.#unlisted === undefined ? this.#lane : undefined
+    // A large message or a catch-up alone can exceed the limit.
+    const exemptBytes = this.#largestBytes + this.#bulkBytes - this.#synced.bulkBytes
     if (lane !== undefined && lane.waitingBytes <= this.#host.waitingBytesMax + exemptBytes) return lane
     this.fallBehind(uid, bytes)
     return undefined
@@ -422,7 +425,7 @@ export class MemberFeed implements TurnMember {
     const { bytes, isBlocked } = catchUp.fill(lane, this.#fetched)
     this.#countBulk(bytes)
     this.#isFetching = isBlocked && !lane.isCongested
-    if (catchUp.phase === 'sent') this.forget(catchUp.record.uid) // QUEUEFEED-3
+    if (catchUp.phase === 'sent') this.forget(catchUp.record.uid)
     return !isBlocked
   }
 

@@ -117,7 +117,8 @@ export class PrimaryPeer {
   addMark({ id, appliedIndex }: SentMark, isStandby: boolean): void {
     const { current: metadata } = this.#host.metadata
     for (const [uid, lack] of this.#lacking) {
-      const isOver = appliedIndex >= lack.appliedIndex && !this.feeds(metadata.queueByUid(uid)) // ANSWER-2
+      // The sender has applied the metadata by which it no longer feeds the queue.
+      const isOver = appliedIndex >= lack.appliedIndex && !this.feeds(metadata.queueByUid(uid))
       if (isOver) this.#lacking.delete(uid)
     }
 

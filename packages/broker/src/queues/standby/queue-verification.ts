@@ -40,7 +40,8 @@ export class QueueVerification implements LogVerification {
     const hadDamage = host.messageLog.damage.hasAny && (yield* this.#repairKnownDamage())
 
     const isRead = yield* this.#log.pass()
-    return isRead && !hadDamage && host.damageCount === countBefore // COPYCHECK-3
+    // A repaired copy must be read back by a later pass.
+    return isRead && !hadDamage && host.damageCount === countBefore
   }
 
   /** Returns true if a replica has a damaged message. Its leader may have been unable to send the message before. */

@@ -41,8 +41,9 @@ export class StandbyCapacity {
   /** Hot. */
   get acceptsMessages(): boolean {
     const { isDiskFull, unsyncedBytes, liveBytes } = this.#messageLog
-    if (this.#sampled.hasMemoryAlarm || isDiskFull || unsyncedBytes > UNSYNCED_BYTES_MAX) return false // CAPACITY-1
-    return liveBytes < this.#alarmBytes + Math.min(RESERVE_BYTES, this.#withheldBytes) // CAPACITY-2
+    if (this.#sampled.hasMemoryAlarm || isDiskFull || unsyncedBytes > UNSYNCED_BYTES_MAX) return false
+    // A small reserve lets clean rounds end an alarm that withheld messages have caused.
+    return liveBytes < this.#alarmBytes + Math.min(RESERVE_BYTES, this.#withheldBytes)
   }
 
   get hasDiskAlarm(): boolean {

@@ -89,7 +89,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   }
 
   message(record: QueueRecord, index: LogIndex, isLogged: boolean, source: Buffer, start: number, end: number): void {
-    if (!(isLogged || this.copiesAll)) return // QUEUEFEED-2
+    if (!(isLogged || this.copiesAll)) return // Transient messages are copied only during a switchover.
     this.writeCount += 1
     this.feedOf(record.standby)?.message(record, index, source, start, end)
     if (record.extraStandbys === undefined) return
@@ -119,7 +119,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
     this.#lastCall += 1
     const [call, gapsBefore] = [this.#lastCall, this.#gaps]
     const answered = (isComplete: boolean): void => {
-      const isClean = isComplete && this.#gaps === gapsBefore && this.#options.leadership.isAnnounced // QUEUEMARK-1
+      const isClean = isComplete && this.#gaps === gapsBefore && this.#options.leadership.isAnnounced
       if (call === this.#lastCall) done({ ...this.reportNow(), isClean })
     }
 
@@ -155,7 +155,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   reconcile(): void {
     for (const feed of this.#feeds.values()) feed.fallBehindWithAll()
     this.#followSites()
-    this.countGap() // QUEUEMARK-3
+    this.countGap() // The standby may lack what another leader has confirmed.
   }
 
   tick(): void {
@@ -186,7 +186,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
     return requeueNotesPerSlice(this.turn)
   }
 
-  /** QUEUEMARK-2 */
+  /** Writes the marks once the prepared commit parts have ended, because the standby defers their notes until then. */
   #markAfter(parts: readonly CommitPart[], mark: Mark, answered: (isComplete: boolean) => void): void {
     const pending = parts.filter(
       ({ isPending, queue }) => isPending && !queue.isClosed && queue.record.standby !== undefined,

@@ -249,13 +249,13 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     if (!peer.hasClockSample) peer.sampleClock(clock.wallMs() - opened.wallMs)
 
     for (const [key, text] of opened.notes) leaderNotes.set(key, text)
-    copy.watermark = leaderNotes.get(NOTES.delivered) // STANDBYCOPY-3
+    copy.watermark = leaderNotes.get(NOTES.delivered) // Only a planned switchover logs the watermark.
     leaderNotes.delete(NOTES.delivered)
 
     const have = replica.undamagedRuns()
     const stale = replica.storedRuns().without(opened.alive)
     const missing = opened.alive.without(have)
-    this.deferred.replace(peer.node, copy, replica, stale, changedNotes(replica, leaderNotes, peer.aheadMs)) // STANDBYCOPY-1
+    this.deferred.replace(peer.node, copy, replica, stale, changedNotes(replica, leaderNotes, peer.aheadMs))
     copy.compared(replica, opened.alive, missing)
     this.turn.scheduler.charge(WORK.dormantQueue + have.size + leaderNotes.size * WORK.note)
 
@@ -272,7 +272,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     } else if (kind === KIND_MIRROR_SETTLE) {
       const replica = this.replicaOf(copy)
       const settleRun = (first: number, count: number) => this.deferred.settle(peer.node, copy, replica, first, count)
-      readMirrorSettle(buffer, body, { settleRun }) // STANDBYCOPY-1
+      readMirrorSettle(buffer, body, { settleRun })
     } else if (kind === KIND_MIRROR_NOTE) {
       const [note] = readMirrorNote(buffer, body, end)
       if (note[0] === NOTES.delivered) copy.watermark = note[1]
@@ -289,7 +289,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     const isNumbered = ((buffer[body + 8] as number) & MIRROR_NUMBERED) !== 0 // `isWellFormed` has checked the length.
     copy.acceptsMessages &&= this.capacity.acceptsMessages && !isNumbered // A feed numbers no message.
     if (!copy.acceptsMessages) {
-      peer.lacks(copy.uid) // STANDBYCOPY-2
+      peer.lacks(copy.uid) // The queue asks for a new session, and the lane continues.
       return
     }
 
@@ -306,7 +306,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     if (metadata.queueByUid(uid) !== undefined || metadata.mayBeDeclaredLater(uid)) peer.lacks(uid)
   }
 
-  /** STANDBYCOPY-4 */
+  /** A small idle replica falls asleep without ending its session. */
   #sleepIfSmall(copy: StandbyCopy): void {
     const { metadata, registry, dormantAfterMs } = this.#options
     const { replicas } = registry()

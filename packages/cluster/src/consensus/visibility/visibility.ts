@@ -183,7 +183,7 @@ export class Visibility {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
       if (message.stampMs !== undefined) {
-        this.#grantedMs = message.leaseMs ?? 0 // MIXED-2
+        this.#grantedMs = message.leaseMs ?? 0
         this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#grantedMs)
       }
       this.#markVisible(message.index)
@@ -299,7 +299,8 @@ export class Visibility {
     const leaseMs = leases.leaseMs
     const { lineage, metadata, appliedIndex } = this.#replica
     if (metadata.member(node)?.running !== true) return
-    if (proof === 'extension' && this.#declaredDown.has(node)) return // VISIBLE-5, VISIBLE-6
+    // The declaration waits for this member's lease to end.
+    if (proof === 'extension' && this.#declaredDown.has(node)) return
 
     const lateIndex = proof === 'extension' ? Math.min(this.#lateIndex, appliedIndex) : this.#lateIndex
     if (!book.renew(node, clock.nowMs(), lateIndex, leaseMs)) return

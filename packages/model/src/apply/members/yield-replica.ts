@@ -36,11 +36,12 @@ export function decideYieldReplica(state: MetadataState, command: YieldReplica):
   const complete = completeReplicas(queue)
   if (!complete.includes(node) || !wasInSync(queue, to)) return keep()
   const isLedElsewhere = queue.state === 'running' && queue.leader !== node
-  if (isLedElsewhere && !complete.includes(to)) return keep() // YIELD-2
+  // Another leader may have confirmed messages since the comparison.
+  if (isLedElsewhere && !complete.includes(to)) return keep()
   return change((target) => target.replaceQueue(yielded(state, queue, command, target.index)))
 }
 
-/** YIELD-3 */
+/** Of two replicas that have yielded, the one that is not behind is complete, and leads a queue that is down. */
 function decideTakeOver(state: MetadataState, queue: QueueRecord, successor: NodeId): Decision {
   if (queue.state !== 'down' || queue.yielded?.includes(successor) !== true || !state.isRunning(successor))
     return keep()

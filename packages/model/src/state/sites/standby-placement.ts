@@ -67,7 +67,7 @@ function assignedTo(
 
   const movingTo = members.find((node) => node === formerTarget)
   const remaining = settledStandbysOf(queue).filter((node) => members.includes(node))
-  const stays = mode !== 'rebalance' && remaining.length > 0 // SITE-3
+  const stays = mode !== 'rebalance' && remaining.length > 0 // A move would need a whole new copy.
   if (stays) return withStandbys(queue, remaining, { diskCount, movingTo })
 
   const chosen = isCovered(state, queue) ? (movingTo ?? nodeFor(queue, members)) : undefined
@@ -116,7 +116,7 @@ export function decideStandbyMove(state: MetadataState, queue: QueueRecord, to: 
   })
 }
 
-/** SITE-9 */
+/** Drops each old standby replica whose successor is complete. */
 export function finishStandbyMoves(target: Change): void {
   const { state } = target
   for (const queue of state.queuesNotAlone()) {

@@ -58,7 +58,7 @@ export function restoring(
   index: number,
 ): QueueRecord {
   const isUseful = bestReplica !== undefined && (state.isRunning(bestReplica) || left.parted.includes(bestReplica))
-  const [promoted] = promotedReplicasOf(left) // RESORT-10
+  const [promoted] = promotedReplicasOf(left)
   const leader = promoted ?? inheritedMirror(state, left) ?? (isUseful ? bestReplica : emptyLeader(state, left, index))
   return {
     ...left,

@@ -75,7 +75,7 @@ export async function completeDetach(service: MetadataService, identity: Identit
   await identity.keep({ ...identity.now, detached: { ...detached, names: [] } })
 }
 
-/** DETACH-4 */
+/** A copy that runs alone opens no connection to the members that it has removed. */
 export function isRemovedFromCopy({ id }: Peer, detached: Detached | undefined): boolean {
   return detached?.removed?.includes(id) === true
 }
@@ -89,7 +89,7 @@ export function relocated(peer: Peer, detached: Detached | undefined): Peer {
   return { ...peer, name, host: nodeHost(name), clusterPort }
 }
 
-/** DETACH-1 */
+/** The ids keep their length and order, so the encodings stay valid and the log replays as before. */
 function withNewIds(bytes: Uint8Array, ids: ReadonlySet<string>, copyId: string): Buffer {
   const result = Buffer.from(bytes)
   for (const id of ids) {

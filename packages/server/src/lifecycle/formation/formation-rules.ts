@@ -76,7 +76,7 @@ export function nextStep(facts: FormationFacts): FormationStep {
   const memberships = members.flatMap(({ name, isRunning, membership }) =>
     membership ? [{ name, isRunning, ...membership }] : [],
   )
-  const stopping = memberships.filter((one) => memberships.some((other) => mustStop(one, other))) // SEPARATE-7
+  const stopping = memberships.filter((one) => memberships.some((other) => mustStop(one, other)))
   const running = members.filter(({ name, isRunning }) => isRunning && !stopping.some((one) => one.name === name))
   if (running.length > 0) return { kind: 'join', through: running.map(({ address }) => address) }
   if (members.length > 0) return wait(`a cluster member to start: ${namesOf(members)}`)
@@ -98,7 +98,8 @@ export function nextStep(facts: FormationFacts): FormationStep {
   if (unreadable.length > 0) return wait(`peers with an incompatible cookie or protocol: ${namesOf(unreadable)}`)
   const missingCount = unreachable.length + unnamed.length
   const isSettled = missingCount === 0 && !(mayGrow && peers.size === 0)
-  const mayBeStandby = facts.primarySite === undefined && (facts.site ?? DEFAULT_SITE) !== DEFAULT_SITE // FORMATION-5
+  // A node of the standby site never forms the cluster.
+  const mayBeStandby = facts.primarySite === undefined && (facts.site ?? DEFAULT_SITE) !== DEFAULT_SITE
   if (isSettled || (attempt >= retryLimit && !(mayBeStandby && missingCount > 0)))
     return { kind: 'found', without: unreachable.map(({ name }) => name) }
   if (missingCount === 0) return wait('peer discovery to return more nodes')
@@ -106,7 +107,7 @@ export function nextStep(facts: FormationFacts): FormationStep {
   return wait(`unreachable peers, which may already have a cluster: ${namesOf(unreachable)}`)
 }
 
-/** FORMATION-8 */
+/** DNS may list machines that no longer exist, so a majority of blank nodes finally ignores the unreachable ones. */
 function withoutStaleRecords(names: readonly NodeName[], facts: FormationFacts): readonly NodeName[] {
   if (!facts.mayGrow || facts.attempt < facts.retryLimit) return names
   const reachable = names.filter((name) => facts.peers.get(name)?.kind === 'blank')
@@ -117,7 +118,7 @@ function withoutStaleRecords(names: readonly NodeName[], facts: FormationFacts):
 
 type NamedMembership = StoredMembership & { readonly name: NodeName }
 
-/** SEPARATE-7 */
+/** Whether the node is in a second cluster that must give way to the older one. */
 export function mustStop(node: NamedMembership, other: NamedMembership & { readonly isRunning: boolean }): boolean {
   return isSecondCluster(node, other) && (other.isRunning || node.isEstablished !== true)
 }

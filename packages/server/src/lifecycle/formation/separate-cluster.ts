@@ -61,7 +61,8 @@ function outdatedAdvice(peer: NodeName): string {
 
 function hasJoined(peer: PeerState, own: OwnCluster): boolean {
   const listed = peer.kind === 'member' ? peer.membership?.contacts.find(({ id }) => id === own.id) : undefined
-  return listed !== undefined && (own.contacts.length > 0 || listed.name === own.name) // IMAGE-1
+  // Standalone nodes from one machine image have the same id.
+  return listed !== undefined && (own.contacts.length > 0 || listed.name === own.name)
 }
 
 function isProvisional(own: OwnCluster): own is OwnCluster & { readonly formedAtMs: number } {
@@ -74,7 +75,7 @@ function runsProvisionalCluster(peer: PeerState): boolean {
   )
 }
 
-/** SEPARATE-1, SEPARATE-7 */
+/** Only one of two clusters gives way, so they never stop each other. */
 export function givesWay(own: OwnCluster, peerName: NodeName, peer: PeerState): boolean {
   if (peer.kind !== 'member' || peer.membership === undefined) return false
   const { contacts, formedAtMs = 0 } = peer.membership
@@ -152,7 +153,7 @@ export class SeparateClusterGuard {
     for (let round = 1; ; round += 1) {
       await retryDelay(host.timers, this.#roundMs, signal)
       if (!isCurrent()) return
-      await probeAll(host, host.missingPeers()) // SEPARATE-3
+      await probeAll(host, host.missingPeers())
       if (await this.#isSeparate(this.isProvisional && round % ROUNDS_PER_DISCOVERY === 0)) break
     }
     if (!isCurrent()) return
@@ -160,7 +161,6 @@ export class SeparateClusterGuard {
     onSeparate()
   }
 
-  /** SEPARATE-1 */
   get isProvisional(): boolean {
     return isProvisional(this.#host.own())
   }
@@ -194,7 +194,7 @@ export class SeparateClusterGuard {
         hasJoined(peer, host.own()) ||
         (isAlone && peer.kind === 'member' && peer.isRunning)
       )
-        this.#rivals.delete(probed) // SEPARATE-2
+        this.#rivals.delete(probed) // Only a peer's report ends the rivalry, and not its silence.
     }
     return this.#rivals.size > 0
   }

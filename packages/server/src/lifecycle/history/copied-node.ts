@@ -85,7 +85,7 @@ export class CopiedNode {
     // A standalone copy is independent already. It dials only the former addresses of its own node group.
     if (this.#isExiting || identity.now.contacts.length === 0) return
 
-    const hasServed = this.hasStarted && wasAccepted() // DUPLICATE-5
+    const hasServed = this.hasStarted && wasAccepted() // No copy can make the original exit.
     if (isCertain && !hasServed) {
       this.#isExiting = true
       log.error('the cluster has refused this node as a copy: stopping the node', { reason, help: ADVICE })
@@ -100,7 +100,7 @@ export class CopiedNode {
   async #findOriginal(): Promise<string | undefined> {
     const { identity, probe, process, clusterPort } = this.#dependencies
     const { id, contacts, renamedFrom, detached } = identity.now
-    const isAlone = contacts.every((contact) => detached?.removed?.includes(contact.id)) // DETACH-4
+    const isAlone = contacts.every((contact) => detached?.removed?.includes(contact.id))
     if (renamedFrom === undefined || isAlone) return undefined
     const former = { id, host: nodeHost(renamedFrom), clusterPort }
     const result = await new Promise<ProbeResult>((resolve) => probe(former, BRIEF_CONNECT_MS, resolve))

@@ -64,7 +64,7 @@ export class LogPositions {
       const deadlineMs = clock.nowMs() + LOG_POSITIONS.timeoutMs / 2
       const answerWhenSynced = (): void => {
         if (messageLog.durableSequence >= appendedSequence)
-          answer(ok(positions)) // COMPARE-2
+          answer(ok(positions)) // An answer describes only synced entries.
         else if (messageLog.isDiskFull) answer(ok([]))
         else if (clock.nowMs() < deadlineMs) timers.after(RETRY_MS, answerWhenSynced)
       }

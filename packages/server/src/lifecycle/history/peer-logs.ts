@@ -78,7 +78,7 @@ export class PeerLogs {
   serve(requests: Pick<MetadataAccess, 'handle'>): void {
     answerPeers(requests, SYNCED_BLOCK, (announced, answer, from) => {
       const [, incarnation = 0, syncedBlock = 0] = this.#logs.get(from) ?? []
-      answer(ok(incarnation >= announced ? syncedBlock : 0)) // PEERLOG-2
+      answer(ok(incarnation >= announced ? syncedBlock : 0)) // A later start uses lost block numbers again.
     })
   }
 

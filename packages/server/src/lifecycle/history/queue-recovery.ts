@@ -66,7 +66,7 @@ export class QueueRecovery {
       const peers = service.reachablePeers()
       queues += await this.#yield(own, batches)
 
-      // COMPARE-5
+      // A node that has missed the comparison may have a log that is ahead.
       const compared = peers.filter(
         ({ node, incarnation }) => service.reachable(node, incarnation) && !this.positions.wasDisconnected(node),
       )

@@ -56,7 +56,6 @@ export function checkStandbyStart(
   )
 }
 
-/** DIVERGENCE-4 */
 export function divergedText(self: NodeName, leader: NodeName): string {
   return `this node's metadata has diverged from that of ${leader}: one of them was restored from an older copy, and the other has newer data. To keep the data of ${leader}: ${rejoinAdvice(self)} To keep this node's data: stop the other nodes, remove them with forget_cluster_node --offline on this node, and join them again as blank nodes.`
 }

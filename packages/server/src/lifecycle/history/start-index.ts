@@ -43,7 +43,8 @@ export async function storeStartIndex(
   const directory = await disk.subdirectory('streams')
   const isRejoining = (await readLostHistory(disk)) !== undefined
   if (!canCheckMarkers({ contactCount: contacts.length, lastIndex, isRejoining })) {
-    await removeStartIndex(directory).catch(ignoreFullDisk) // MARKER-3
+    // A later start would otherwise take its intact disk for an older one.
+    await removeStartIndex(directory).catch(ignoreFullDisk)
     return undefined
   }
 

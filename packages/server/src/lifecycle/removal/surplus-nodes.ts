@@ -137,7 +137,7 @@ export class SurplusNodes {
   async #rename(name: string, newName: string): Promise<void> {
     const group = await this.#dependencies.disk.subdirectory(GROUP_FOLDER)
     await group.rename(name, newName)
-    await group.syncDirectory() // NODE-GROUP-5
+    await group.syncDirectory()
     await this.#list()
   }
 

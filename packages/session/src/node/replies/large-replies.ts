@@ -63,7 +63,7 @@ export class LargeReplies {
     )
   }
 
-  /** REPLY-1 */
+  /** Whether earlier replies for the address are waiting. A small one must not overtake them. */
   hasWaiting(node: NodeId, name: string): boolean {
     return this.#backlogs.get(node)?.counts.has(name) === true
   }

@@ -110,7 +110,7 @@ export class WidePublish {
     } while (gate === undefined && this.#scope.mayRun())
 
     this.#heldContent ??= this.#holdContent()
-    this.#scope.awaitTurn(() => this.proceed(), this.#heldContent.length, gate, 'transit') // TRANSIT-3
+    this.#scope.awaitTurn(() => this.proceed(), this.#heldContent.length, gate, 'transit')
   }
 
   /** Returns the gate at which the next piece must wait, if there is one. */

@@ -84,7 +84,7 @@ export class Receipts {
     this.counts.copied += 1
     const receipt = { node: host.id, uid, log, sequence: log.appendedSequence }
     this.#receipts.set(id, [...(this.#receipts.get(id) ?? []), receipt])
-    const hasGap = log.notesOf(uid).get(NOTES.standbyReceived)?.includes(' ') !== true // RECEIVED-1
+    const hasGap = log.notesOf(uid).get(NOTES.standbyReceived)?.includes(' ') !== true
     if (hasGap) this.#behindGaps.add(id)
   }
 

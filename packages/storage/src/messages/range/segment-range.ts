@@ -46,7 +46,7 @@ export class SegmentRange {
     })
   }
 
-  /** SEGMENTRANGE-2 */
+  /** No file shrinks, so one that is shorter than recorded was truncated. */
   isTruncated(id: number, fileBytes: number): boolean {
     return this.#names.some((name) => {
       const [, first, last, bytesMin = 0] = FILE_NAME.exec(name) ?? []

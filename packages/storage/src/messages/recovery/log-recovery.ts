@@ -237,7 +237,7 @@ class LogRecovery {
       if (segment.durableBlocks > 0) await this.#writeLastBlockAgain(segment)
     }
     for (const { id, file } of used) this.#files.range.created(id, file?.bytes ?? 0)
-    await this.#files.range.limitTo(used[0]?.id ?? 1, used.at(-1)?.id ?? 0) // SEGMENTRANGE-1
+    await this.#files.range.limitTo(used[0]?.id ?? 1, used.at(-1)?.id ?? 0)
     for (const segment of segments.slice(used.length).reverse()) {
       if (segment.file !== undefined) await this.#files.retire(segment.file)
     }

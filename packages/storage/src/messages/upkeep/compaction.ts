@@ -147,7 +147,8 @@ export class Compaction {
     const targets = page.view.getUint16(at + ENTRY_COUNT)
     for (let i = 0; i < targets; i += 1)
       if (getNumber(page.view, at + MESSAGE_TARGETS + i * TARGET_BYTES) === target.uid) return true
-    if (targets > 0 && this.#pauses > 0) return false // COMPACT-6
+    // The copy would follow its settle entry, and recovery would find it again.
+    if (targets > 0 && this.#pauses > 0) return false
 
     this.#reappendMessage(page, at, target)
     this.#memory.pages.freeIfDone(page)
@@ -162,7 +163,7 @@ export class Compaction {
 
   /** Returns the number of bytes appended. */
   #compactDisk(budget: number): number {
-    const oldest = this.#options.segments().find(({ liveMessages }) => liveMessages > 0) // COMPACT-7
+    const oldest = this.#options.segments().find(({ liveMessages }) => liveMessages > 0)
     if (oldest === undefined || oldest === this.#options.blocks.segment) return 0
     if (oldest === this.#stuck && this.#options.isSettled() === undefined) return 0
     if (oldest.pendingBlocks > 0 || !this.#isWasteful(oldest)) return 0
@@ -186,7 +187,7 @@ export class Compaction {
     let usedBytes = 0
     let liveBytes = 0
     for (const segment of this.#options.segments()) {
-      if (segment.id < oldest.id) continue // COMPACT-7
+      if (segment.id < oldest.id) continue
       if (segment !== this.#options.blocks.segment) usedBytes += segment.capacity
       liveBytes += segment.liveBytes
     }

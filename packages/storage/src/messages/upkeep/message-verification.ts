@@ -47,15 +47,17 @@ export class MessageVerification implements LogVerification {
 
   async *pass(): AsyncGenerator<number, boolean> {
     const { memory, paging, compaction } = this.#options
-    if (!this.#hasRepeatedNotes) yield* this.#repeatNotes() // READBACK-2
+    // Memory has all notes, so they are appended again instead of being read.
+    if (!this.#hasRepeatedNotes) yield* this.#repeatNotes()
 
-    const resumeMerging = compaction.pauseMerging() // READBACK-3
+    // A merged page would keep unread bytes under a number that the pass does not visit.
+    const resumeMerging = compaction.pauseMerging()
     try {
-      memory.sealDiskPage() // READBACK-1
+      memory.sealDiskPage() // A restart has only the disk, so pages in memory are read from it too.
       const { serials, numbers } = memory.pages.pagesAfter(this.#verifiedSerial)
       for (const [i, number] of numbers.entries()) {
         const position = memory.pages.positionOf({ number }, 0)
-        await this.#pageOut(position) // READBACK-1
+        await this.#pageOut(position)
 
         const evicted = memory.pages.findEvicted(position)
         const isRead = evicted?.segment !== undefined && !evicted.isDamaged
@@ -67,7 +69,7 @@ export class MessageVerification implements LogVerification {
         const page = memory.pages.find(position)
         if (page !== undefined) paging.pageOutIfOnDisk(page)
       }
-      return yield* this.#repairHeaders() // READBACK-5
+      return yield* this.#repairHeaders() // Recovery can take a file with a zeroed header for an unused one.
     } finally {
       resumeMerging()
     }

@@ -67,7 +67,7 @@ export class SegmentRetirement {
     if (this.#repeating !== undefined) this.#repeat(this.#repeating)
     if (this.#retiring.length === 0 || this.#repeating !== undefined || this.#running !== undefined) return
     if (this.#options.durableSequence() < this.#barrier) return
-    if (this.#repairing !== undefined) return // READBACK-5
+    if (this.#repairing !== undefined) return
     this.#running = this.#retire(this.#retiring)
   }
 
@@ -137,7 +137,8 @@ export class SegmentRetirement {
 
   async #retire(segments: readonly Segment[]): Promise<void> {
     try {
-      await this.#options.files.range.limitTo((segments.at(-1)?.id ?? 0) + 1) // SEGMENTRANGE-1
+      // The recorded range shrinks durably before a segment is retired.
+      await this.#options.files.range.limitTo((segments.at(-1)?.id ?? 0) + 1)
       for (const segment of segments) {
         if (segment.file === undefined) continue
         if (segment.summarizing !== undefined) {

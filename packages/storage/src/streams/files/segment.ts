@@ -47,7 +47,7 @@ export class StreamSegment {
     return this.end.index === this.start.index
   }
 
-  /** CHUNKTIME-1 */
+  /** Whether the chunk times go back in this segment. A reversal has a segment of its own. */
   get isReversal(): boolean {
     return this.end.timeMs < this.start.timeMs
   }

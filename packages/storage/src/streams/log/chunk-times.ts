@@ -67,7 +67,7 @@ export async function findByTime(
     from = index
     if (found?.end === undefined || found.end.index > index) continue
 
-    // CHUNKTIME-2
+    // A chunk whose time is in the future is at least as old as the next reversal.
     if (!isInFuture(core, found.end.timeMs) || index > skippableIndex) return found
     const next = reversals.slice(n).find(({ timeMs }) => !isInFuture(core, timeMs))
     if (next === undefined || next.timeMs >= wantedMs) return found

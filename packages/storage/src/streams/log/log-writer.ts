@@ -73,7 +73,7 @@ export class LogWriter {
     const segmentBytes = Math.min(this.segmentBytes, SEGMENT_BYTES_MAX)
     const last = directory.segments.at(-1)
     let unsynced = this.tail.unsynced()
-    const isReversal = chunkTimeMs(present(unsynced[0])) < this.durable.timeMs // CHUNKTIME-1
+    const isReversal = chunkTimeMs(present(unsynced[0])) < this.durable.timeMs // A reversal gets a segment of its own.
     const isFull = last === undefined || last.isReversal || last.end.position >= segmentBytes
     if (this.#isRollDue || isFull || isReversal) {
       await this.roll()

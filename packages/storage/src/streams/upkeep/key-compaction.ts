@@ -152,7 +152,7 @@ export class CompactionPass {
     }
     const tracked = chunkTracking(buffer, at)
     const { keptTrackingIndex } = this.#core
-    const keepsTracking = chunkFirstIndex(buffer, at) < keptTrackingIndex && keptTrackingIndex < state.index // KEYS-4
+    const keepsTracking = chunkFirstIndex(buffer, at) < keptTrackingIndex && keptTrackingIndex < state.index
     const tracking = keepsTracking ? tracked : tracked.filter((entry) => state.agreesWith(entry))
     const keepsStart = this.#epochStarts.has(chunkFirstIndex(buffer, at))
     const keepsEnd = chunkEndIndex(buffer, at) === segmentEnd
@@ -183,7 +183,7 @@ function mergeGroups(segments: readonly StreamSegment[], segmentBytes: number): 
   let bytes = Number.POSITIVE_INFINITY
   for (const segment of segments) {
     bytes += segment.end.position
-    const isApart = segment.isReversal || groups.at(-1)?.[0]?.isReversal === true // CHUNKTIME-1
+    const isApart = segment.isReversal || groups.at(-1)?.[0]?.isReversal === true // Compaction never merges a reversal.
     if (bytes > segmentBytes || isApart) {
       groups.push([])
       bytes = segment.end.position

@@ -22,7 +22,7 @@ export class StreamVerification implements LogVerification {
 
   async *pass(): AsyncGenerator<number, boolean> {
     const { directory, damage, writer } = this.#core
-    if (this.#truncations !== directory.truncations) this.#verified = new WeakMap() // READBACK-4
+    if (this.#truncations !== directory.truncations) this.#verified = new WeakMap()
     this.#truncations = directory.truncations
 
     const endIndex = writer.durable.index

@@ -81,9 +81,11 @@ export class DamageHandler {
     for (const [queue, found] of queues) this.#lose(queue, found)
     for (const mirror of replicas) mirror.reportDamaged()
 
-    if (occasion !== 'found') return // REPAIR-5
+    // A new session every second would keep the damaged message's settlement from being released.
+    if (occasion !== 'found') return
     const uids = Array.from(replicas, ({ uid }) => uid)
-    this.#options.standbyDamaged?.(unknown.size > 0 ? 'all' : uids) // REPAIR-6
+    // A damaged record that names no queue can belong to any replica.
+    this.#options.standbyDamaged?.(unknown.size > 0 ? 'all' : uids)
   }
 
   /**

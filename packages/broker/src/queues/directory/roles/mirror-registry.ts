@@ -249,7 +249,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   #stopLeaving(uid: QueueUid): void {
-    if (this.#leaving.delete(uid)) this.#options.ownPublishes.releaseDeleted(uid) // REFERENCE-4
+    // No reference can need the sent publishes any longer.
+    if (this.#leaving.delete(uid)) this.#options.ownPublishes.releaseDeleted(uid)
   }
 
   /**
@@ -362,7 +363,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   closed(node: NodeId): void {
     for (const queue of this.#options.localQueues()) queue.mirrors?.closed(node)
-    for (const replica of this.replicas.allOpen()) if (replica.leader === node) replica.hasSession = false // SLEEP-3
+    // Such a replica asks its leader for a new session.
+    for (const replica of this.replicas.allOpen()) if (replica.leader === node) replica.hasSession = false
     this.#options.publisher.mirrorWritable(node)
   }
 
@@ -519,7 +521,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const published = this.references.resolve(replica.uid, sequence, readU32(buffer, numbers + MIRROR_NUMBER_BYTES))
     if (published === undefined) {
       this.#answer(replica, KIND_MIRROR_RESTART, undefined)
-      replica.sessionEnded() // REFERENCE-3
+      replica.sessionEnded() // No later index may be acknowledged without the missing message.
       return
     }
 

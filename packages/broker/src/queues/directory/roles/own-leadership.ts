@@ -22,7 +22,8 @@ export class OwnLeadership {
 
   covers({ leader, state, mirrorsChangedAt }: QueueRecord): boolean {
     const { unfinished } = this.#metadata.current
-    const awaitsEpoch = unfinished?.startingNode === leader && mirrorsChangedAt !== unfinished.index // SLICED-4
+    // A starting node leads a queue only in its new epoch.
+    const awaitsEpoch = unfinished?.startingNode === leader && mirrorsChangedAt !== unfinished.index
     return leader === this.#nodeId && state !== 'down' && !awaitsEpoch && this.#isRecorded
   }
 

@@ -231,7 +231,7 @@ export class QueueRoles {
   #openSlice(): void {
     const { dormant, timers } = this.#parts
     if (this.#awaitsVisits && dormant.visits.isFull && this.#waiting.size > 0) {
-      timers.after(VISITS_POLL_MS, () => this.#openSlice()) // VISIT-4
+      timers.after(VISITS_POLL_MS, () => this.#openSlice()) // Further queues open when fewer wait for their mirrors.
       return
     }
 
@@ -397,7 +397,8 @@ export class QueueRoles {
     if (local !== undefined) this.#closeLocal(local, 'queueDeleted')
     mirrors.deleted(uid)
     remote.forget(uid)
-    resendBuffers.forget(uid, isLost, mirrors.isLeaving(uid)) // REFERENCE-4
+    // A replica that stays for its consumers may still refer to the sent publishes.
+    resendBuffers.forget(uid, isLost, mirrors.isLeaving(uid))
     unclaimed.release(uid)
     changed()
   }

@@ -82,7 +82,7 @@ export class QueueSweeps {
     yield* rest
   }
 
-  /** SWEEP-1 */
+  /** Continues the sweep in a later turn, so that each turn updates a bounded number of queues. */
   #continueSoon(cause: SweepCause, sweep: RunningSweep, steps: Iterator<undefined>): void {
     const { turn, timers, links } = this.#dependencies
     timers.soon(() => {

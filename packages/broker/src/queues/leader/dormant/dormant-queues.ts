@@ -288,7 +288,7 @@ export class DormantQueues {
   check(queue: LocalQueue): void {
     const isIdle = this.#applies(queue.record) && canSleep(queue)
     const activity = isIdle ? queue.activity : BUSY
-    const isCrowdedOut = queue.visit !== undefined && this.visits.isCrowded // VISIT-5
+    const isCrowdedOut = queue.visit !== undefined && this.visits.isCrowded
     if (isIdle && (activity === queue.checkedActivity || isCrowdedOut || this.#memory.isPressed)) {
       this.#sleep(queue)
       return
@@ -357,7 +357,7 @@ export class DormantQueues {
     this.#count(dormant, -1)
   }
 
-  /** DORMANT-7 */
+  /** Adds a dormant queue's messages to the node's totals, or subtracts them. */
   #count({ record, size, storedBytes, idBytes }: DormantQueue, sign: 1 | -1): void {
     const totals = this.#local.dormantTotals
     totals.messages += sign * size

@@ -37,7 +37,8 @@ export function canSleep(queue: LocalQueue): boolean {
   const { machine, notes } = queue
   const isSmall = machine.readyCount <= DORMANT_MESSAGES_MAX && notes.size <= NOTES_MAX
   if (!isSmall || !queue.isAtRest) return false
-  if (queue.mirrors?.isAtRest === false) return false // VISIT-1
+  // Every member of the sync set must first acknowledge the last index.
+  if (queue.mirrors?.isAtRest === false) return false
   return hasPlainBacklog(queue) && !notes.all().some(isActive)
 }
 
@@ -53,7 +54,7 @@ function hasPlainBacklog({ machine, notes, record, isAlwaysDurable }: LocalQueue
   if (!isAlwaysDurable) return true
 
   const sharesDeliveries = hasStrictPriorities !== true && notes.get(NOTES.priorities) !== undefined
-  const isBeingConverted = machine.stored.inLog().messages < machine.readyCount // BACKLOG-1
+  const isBeingConverted = machine.stored.inLog().messages < machine.readyCount
   return !sharesDeliveries && !isBeingConverted
 }
 
@@ -116,7 +117,7 @@ export function dormantAfterPromotion(
   const { lastIndex, announcedEpoch, epoch } = replica
   const indexes = replica.indexes()
   const hasTransient = indexes.some((index) => replica.transientPositionOf(index as LogIndex) !== undefined)
-  const isBeingConverted = hasTransient && QUEUE_TYPES[record.settings.type].isAlwaysDurable // BACKLOG-1
+  const isBeingConverted = hasTransient && QUEUE_TYPES[record.settings.type].isAlwaysDurable
   if (isBeingConverted) return undefined
 
   const notes = replica.notesIn(dependencies.messageLog)
@@ -251,7 +252,8 @@ function needsRecovery(
   if (id !== undefined) {
     const scope = key.split(' ')[2] ?? ''
     const isKnownScope = scope === '' ? settings.deduplication !== undefined : scope.startsWith(SEQUENCE_SCOPE)
-    return !isKnownScope || id.isTransient || id.index > lastIndex // DEDUP-1, DEDUP-2
+    // An id is void if its message was transient, or was lost with the end of the log.
+    return !isKnownScope || id.isTransient || id.index > lastIndex
   }
 
   if (key.startsWith(NOTES.returns)) {
@@ -260,7 +262,7 @@ function needsRecovery(
     return isStale || untilMs > wallMs || returns > (settings.deliveryLimit ?? returns)
   }
 
-  if (key.startsWith(NOTES.restoreProgress)) return parseProgress(text).count > 0 // RESTORE-1
+  if (key.startsWith(NOTES.restoreProgress)) return parseProgress(text).count > 0 // A restore has an unfinished batch.
 
   // Only a queue that wakes for every publish can leave the notes of its producers unread.
   const hasUnreadProducer = mirrors.length === 0 && readProducerNote(key, text) !== undefined

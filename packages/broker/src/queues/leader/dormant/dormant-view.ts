@@ -43,7 +43,7 @@ export class DormantView implements ObservedQueue {
     return this.#queue.size > 0
   }
 
-  /** RATE-4 */
+  /** A queue falls asleep only with a full token bucket. */
   isRateLimited(): boolean {
     return false
   }

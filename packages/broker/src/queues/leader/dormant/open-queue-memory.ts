@@ -40,7 +40,7 @@ export class OpenQueueMemory {
     this.#refusedLog = refusedLog
   }
 
-  /** OPENING-1 */
+  /** Whether the open queues and replicas take half of their share, so that each queue sleeps as soon as it can. */
   get isPressed(): boolean {
     const { queue, replica } = this.#account.node.shares
     return queue.bytes + replica.bytes > queue.limitBytes / 2
@@ -51,7 +51,8 @@ export class OpenQueueMemory {
     const account = this.#account.ofVhost(vhost)
     const reserveBytes = purpose === 'consume' ? account.bytesOf('queue') * PUBLISH_RESERVE_PART : 0
     const keepsReplicasOpen = purpose === 'consume' && mirrors.length > 0
-    const replicaRefusal = keepsReplicasOpen ? account.check('replica', 1) : undefined // OPENING-6
+    // This node cannot refuse replicas, so it refuses the consumers that would keep more of them open.
+    const replicaRefusal = keepsReplicasOpen ? account.check('replica', 1) : undefined
 
     const refusal = account.check('queue', OPEN_QUEUE_BYTES + reserveBytes) ?? replicaRefusal
     if (refusal !== undefined)

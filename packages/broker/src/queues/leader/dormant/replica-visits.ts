@@ -80,14 +80,14 @@ export class ReplicaVisits {
   readonly #options: VisitOptions
   /** The dormant queues that have to wake, by the mirror that needs them (VISIT-3). */
   readonly #due = new Map<NodeId, DueQueues>()
-  /** VISIT-9 */
+  /** By excluded mirror, the queues that visit it after its readmission. */
   readonly #postponed = new Map<NodeId, Set<QueueUid>>()
   readonly #wokenByVhost = new Map<VhostName, WokenQueues>()
   #wokenCount = 0
   /** The queues that have stayed open after their visits, since `#keptSinceMs` (VISIT-5). */
   #keptCount = 0
   #keptSinceMs = 0
-  /** VISIT-8 */
+  /** Until then visits get more time, because a timeout would wake another queue. */
   #overloadedUntilMs = Number.NEGATIVE_INFINITY
   #isScheduled = false
   #isStopped = false
@@ -154,7 +154,7 @@ export class ReplicaVisits {
 
     this.#wokenCount += 1
     woken.count += 1
-    if (woken.count >= this.wokenMax) woken.gate.shut() // VISIT-4
+    if (woken.count >= this.wokenMax) woken.gate.shut() // Publishers that would wake further queues wait.
   }
 
   #wokenOf(vhost: VhostName): WokenQueues {
@@ -171,7 +171,7 @@ export class ReplicaVisits {
     return !staysOpen && (pins > 0 || !mirrors.isAtRest)
   }
 
-  /** VISIT-8 */
+  /** A visit gets more time during an overload. */
   #hasTimedOut({ untilMs, isBehindMany }: Visit): boolean {
     const nowMs = this.#options.clock.nowMs()
     if (this.#options.hasUnfinishedCommand()) this.#overloadedUntilMs = nowMs + VISIT_MS_MAX

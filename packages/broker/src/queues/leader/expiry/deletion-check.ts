@@ -53,7 +53,8 @@ export class DeletionCheck {
   }
 
   hasPassed({ standby }: QueueRecord): boolean {
-    const hasReachedStandby = standby === undefined || this.#isReleased() // EXPIRY-6
+    // The standby site applies a deletion at once, so it must first have the dead-lettered messages.
+    const hasReachedStandby = standby === undefined || this.#isReleased()
     return hasReachedStandby && this.#commits === 'released'
   }
 

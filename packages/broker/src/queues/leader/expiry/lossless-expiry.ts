@@ -129,7 +129,7 @@ export class LosslessExpiry {
     return this.#phase !== 'proposed'
   }
 
-  /** EXPIRY-9 */
+  /** A client uses the queue again, so the messages that expired with it become ready. */
   clientReturned(): void {
     const { pump } = this.#queue
     if (!this.#hasBatch) return
@@ -181,12 +181,13 @@ export class LosslessExpiry {
         machine.expireBacklog(BATCH_MESSAGES - machine.endings.table.size)
         this.#hasBatch = true
         pump.scheduleFlush()
-        if (maySeal && this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch' // EXPIRY-2
+        // The queue refuses publishes from its last batch on.
+        if (maySeal && this.#waitingCount + machine.unackedCount === 0) this.#phase = 'lastBatch'
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'awaitCommits':
         this.#commitSteps += 1
-        if (maySeal) this.#phase = 'lastBatch' // EXPIRY-2
+        if (maySeal) this.#phase = 'lastBatch'
         this.#times.setLease(record.uid, STEP_MS)
         break
       case 'delete':
@@ -230,7 +231,7 @@ export class LosslessExpiry {
     this.#checkSteps += 1
     const isBrief = this.#checkSteps <= CHECK_STEPS_MAX
     if (!isBrief) this.#check.reportDelay(record)
-    if (isBrief && !awaitsEmptying(record)) this.#phase = 'lastBatch' // EXPIRY-2
+    if (isBrief && !awaitsEmptying(record)) this.#phase = 'lastBatch'
     this.#times.setLease(record.uid, isBrief ? CHECK_STEP_MS : WAIT_MS)
   }
 

@@ -74,7 +74,7 @@ export class IndexReservations {
     const end = (lastRangeOf(record) + 1) * EPOCH_INDEXES
     if (hasUsedAllRanges(record)) {
       this.#endShortage(queue)
-      this.#refuse(queue, LAST_RANGE_TEXT) // RANGE-3
+      this.#refuse(queue, LAST_RANGE_TEXT)
       return
     }
     if (lastIndex + HEADROOM < end) {
@@ -83,10 +83,12 @@ export class IndexReservations {
       return
     }
     const { current: metadata } = this.#metadata
-    if (metadata.queueByUid(record.uid) === undefined) return // RESERVE-6
+    // Such a queue has no log and no other leader, so it needs no reservation.
+    if (metadata.queueByUid(record.uid) === undefined) return
 
     const shortage = this.#shortages.get(queue) ?? this.#beginShortage(queue)
-    const refusedFrom = Math.max(end - INDEX_MARGIN, shortage.sinceIndex + GRACE) // RESERVE-2, RESERVE-3
+    // A queue that opens near the end of its ranges still accepts some publishes.
+    const refusedFrom = Math.max(end - INDEX_MARGIN, shortage.sinceIndex + GRACE)
     if (lastIndex >= refusedFrom) this.#refuse(queue, OUT_OF_INDEXES_TEXT)
     else queue.admission.isOutOfIndexes = false
     if (!shortage.isProposing) this.#propose(queue, shortage)

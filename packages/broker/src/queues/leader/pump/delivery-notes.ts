@@ -161,7 +161,8 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** False for a transient queue, whose deliveries would otherwise wait behind all traffic to the mirrors. */
   get #isForMirrors(): boolean {
-    if (this.#queue.record.standby !== undefined && this.#queue.standby.copiesAll) return true // QUEUEFEED-6
+    // During a switchover the standby needs the watermark too.
+    if (this.#queue.record.standby !== undefined && this.#queue.standby.copiesAll) return true
     return this.#queue.mirrors !== undefined && this.#queue.record.durable
   }
 
@@ -361,7 +362,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#await(isAll ? undefined : limit)
   }
 
-  /** DELIVERY-1 */
+  /** Holds back first deliveries until the watermark that covers them is safe. */
   #await(limit: Extension['limit']): void {
     const { messageLog, turn } = this.#dependencies
     const { mirrors, isDurable } = this.#queue
@@ -375,14 +376,15 @@ export class DeliveryNotes implements ConfirmParts {
     if (sequence > messageLog.durableSequence && (this.#commits > 0 || (isDurable && !this.#maySkipLog()))) {
       turn.logDirty()
       this.#dependencies.awaitDurable(sequence, this, part)
-      this.#watch() // DELIVERY-5
+      this.#watch() // A disk that fills meanwhile must not block the deliveries that would free it.
     } else this.partDone(part)
     if (index === undefined) return
+    // A crash could undo or repeat a commit until it is safe.
     if (this.#commits === 0) mirrors?.known.await(index, this, part + 1)
-    else mirrors?.await(index, new RepeatedPublish(this), part + 1) // DELIVERY-8
+    else mirrors?.await(index, new RepeatedPublish(this), part + 1)
   }
 
-  /** DELIVERY-5 */
+  /** A full disk cannot store the watermark, so deliveries then wait only for the log's lag marker. */
   #maySkipLog(): boolean {
     const { messageLog } = this.#dependencies
     return messageLog.isDiskFull && messageLog.lag.mark(messageLog.appendedSequence)
@@ -400,7 +402,7 @@ export class DeliveryNotes implements ConfirmParts {
     this.#write(undefined)
   }
 
-  /** DELIVERY-3 */
+  /** Lowers the watermark to the messages that were really delivered. */
   #makeExact(): void {
     const { reach } = this.#machine
     // A settled message has no note, so its settlement must precede a watermark that no longer covers it.

@@ -88,7 +88,8 @@ export class QueuePump implements TurnMember {
       this.isFlushScheduled || this.sliced.isUnderWay || this.#machine.isOverfull || this.isRestoringDeadLetters
     const hasUnwritten = !host.settled.isEmpty || host.hasStaleNotes
     const hasWaiters = this.#drains !== undefined || this.contents.waitingCount > 0
-    const isRefilling = this.#machine.rate?.isFull(this.#dependencies.clock.nowMs()) === false // RATE-4
+    // A queue that woke would get a full bucket.
+    const isRefilling = this.#machine.rate?.isFull(this.#dependencies.clock.nowMs()) === false
     return !hasWork && !hasUnwritten && !hasWaiters && !isRefilling && !this.#isStopped && this.notes.isAtRest
   }
 

@@ -52,7 +52,8 @@ export class ClaimedMessages {
     }
 
     if (this.#held.has(index) || this.#deferred.has(index)) return false
-    if (this.#deferredOrder.size === 0) this.#pump.blockForSlices((messages) => this.#applySlice(messages)) // CLAIMED-1
+    // The queue delivers nothing until all claims are applied.
+    if (this.#deferredOrder.size === 0) this.#pump.blockForSlices((messages) => this.#applySlice(messages))
     this.#deferred.set(index, 0, 0)
     this.#deferredOrder.push(index)
     return true
@@ -77,7 +78,7 @@ export class ClaimedMessages {
     }
   }
 
-  /** CLAIMED-2 */
+  /** Call it before the message is settled or locked. */
   applyIfDeferred(index: LogIndex): void {
     if (this.#deferred.take(index) && !this.#machine.claim(index)) this.#forget(index)
   }
@@ -96,7 +97,7 @@ export class ClaimedMessages {
 
   /** Gives the consumer its messages back, if it is a holder. */
   resume(consumer: QueueConsumer<LocalRequest>): void {
-    if (this.#holders.size === 0 || this.#deferredOrder.size > 0 || this.#partialAnswerCount > 0) return // CLAIMED-3
+    if (this.#holders.size === 0 || this.#deferredOrder.size > 0 || this.#partialAnswerCount > 0) return
     const key = keyOf(consumer.request.options)
     const holder = this.#holders.get(key)
     if (holder === undefined) return

@@ -69,7 +69,8 @@ export class LogWaits {
   moved(before: QueueRecord, after: QueueRecord, sequence: number): void {
     if (this.#pending.size === 0) return
     const isInherited = after.epoch === before.epoch + 1 && after.syncSet.every((node) => before.syncSet.includes(node))
-    this.#moved.set(after.uid, isInherited && mayConfirm(after)) // LOGWAIT-1
+    // Only a complete and sufficient sync set replaces the local sync.
+    this.#moved.set(after.uid, isInherited && mayConfirm(after))
     this.#moved.set(SEVERAL_REPLICATED, false)
     this.#movedAt = sequence
   }

@@ -56,7 +56,7 @@ export class ReturnsRecall implements UnrecalledReturns {
       }
       const [key, text] = note
       const index = Number(key.slice(NOTES.returns.length)) as LogIndex // `returnsNote` has written it.
-      if (machine.returns.has(index)) continue // RECALL-2
+      if (machine.returns.has(index)) continue // No message is recalled twice.
       if (this.#isInherited(index)) this.#restore(index, text)
       else this.#queue.note(key, '')
     }
@@ -64,13 +64,14 @@ export class ReturnsRecall implements UnrecalledReturns {
 
   recall(index: LogIndex): void {
     const { machine, notes } = this.#queue
-    if (machine.returns.has(index)) return // RECALL-2
+    if (machine.returns.has(index)) return
     const text = notes.get(returnsNote(index))
     if (text !== undefined && this.#isInherited(index)) this.#restore(index, text)
   }
 
   #isInherited(index: LogIndex): boolean {
-    return index <= this.#lastInheritedIndex && this.#queue.machine.stored.has(index) // RECALL-3
+    // This leader's own messages can reuse the index of a note.
+    return index <= this.#lastInheritedIndex && this.#queue.machine.stored.has(index)
   }
 
   #restore(index: LogIndex, text: string): void {

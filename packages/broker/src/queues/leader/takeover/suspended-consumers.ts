@@ -201,7 +201,7 @@ export class SuspendedConsumers {
     return this.#options.turn.costOf(suspensions.size === 0 ? WORK.request : suspensions.size * WORK.record)
   }
 
-  /** SUSPENDED-3 */
+  /** Ends the wait once the consumer's node is gone, has had time to return, or has given up. */
   #check(suspension: Suspension): void {
     const {
       metadata: { current: metadata },

@@ -66,7 +66,8 @@ export class SnapshotSource {
   forEachDeadLetter(visit: (index: number, ending: DeadEnding | 'unknown') => void): void {
     const { endings } = this.#local.machine
     const take: typeof visit = (index, ending) => {
-      if (!endings.isRevocable(index)) visit(index, ending) // EXPIRY-8
+      // A message that has expired only with its queue is ready in a backup.
+      if (!endings.isRevocable(index)) visit(index, ending)
     }
 
     for (const index of endings.table.sortedIndexes()) take(index, 'unknown')

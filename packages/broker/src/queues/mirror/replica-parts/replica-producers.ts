@@ -40,7 +40,8 @@ export class ReplicaProducers {
     const isNewLeader = epoch !== this.#epoch
     if (isNewLeader) this.#notes.forgetProducers(() => true)
 
-    this.#notes.producers = leaderTable.sharedWith(this.#notes.producers) // REPLICA-3
+    // The replica lists a publish as accepted only if it has the message.
+    this.#notes.producers = leaderTable.sharedWith(this.#notes.producers)
     this.#leaderTable = leaderTable
     this.#epoch = epoch
   }

@@ -27,7 +27,7 @@ const FAST_GROWTH_BYTES_MAX = 1_048_576
 const LATENCY_MS_MAX = 500
 /** The round trip of a larger message shows the throughput, and not the latency. */
 const LATENCY_SAMPLE_BYTES_MAX = 131_072
-/** COPYWINDOW-2 */
+/** A copy that gets no answer holds its part of the window for this long. */
 const UNANSWERED_MS_MAX = 10_000
 /** After this time without a copy, the next one measures the link again. */
 const IDLE_MS = 2_000

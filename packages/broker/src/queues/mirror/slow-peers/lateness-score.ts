@@ -16,7 +16,7 @@ const RECOVERY_PART = 0.1
 const RECOVERY_MS_MAX = 100
 /** The weight of the latest sample in a mean. */
 const MEAN_WEIGHT = 1 / 8
-/** LATE-4 */
+/** The first probation of an excluded peer. It doubles with each relapse. */
 const PROBATION_MS_MIN = 30_000
 const PROBATION_MS_MAX = 960_000
 /** LATE-7. Longer than a sample, and than the pause in which a full lane empties. */

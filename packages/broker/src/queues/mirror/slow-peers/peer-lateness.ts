@@ -41,7 +41,7 @@ export interface TimedLeader {
   answeredBy(node: NodeId): number | undefined
   /** Whether this node's disk has synced the `position` that was passed to `sent`. */
   hasSynced(position: number): boolean
-  /** LATE-1 */
+  /** Removes the excluded peers from the sync set, unless its majority needs them. */
   dropLateReplicas(): void
 }
 
@@ -253,7 +253,7 @@ export class PeerLateness {
     const onTime = leader.record.mirrors.map((each) => this.#peerOf(each)).filter((each) => each.score.isOnTime)
     const neededCount = replicasMin(leader.record) - 1
     if (onTime.length < neededCount || (!score.isFarBehind && isBusy())) {
-      score.excuse(RECONSIDER_MS) // LATE-2
+      score.excuse(RECONSIDER_MS) // A peer is late only in comparison with a majority that is on time.
       return
     }
 

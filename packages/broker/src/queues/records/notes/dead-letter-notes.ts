@@ -124,7 +124,7 @@ export class DeadLetterNotes {
       else end = middle
     }
 
-    const batch = present(this.#batches[slot]) // DEADNOTE-1
+    const batch = present(this.#batches[slot]) // Every leaving message up to `lastTurn` is in exactly one note.
     batch.leavingCount -= 1
     if (batch.leavingCount > 0) return
     this.#batches.splice(slot, 1)

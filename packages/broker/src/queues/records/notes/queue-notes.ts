@@ -117,7 +117,7 @@ export class QueueNotes implements TurnMember {
       this.unprovenIndex = this.#dependencies.messageLog.lastEntryOf(this.#uid).index
   }
 
-  /** POSITION-2 */
+  /** The log has all messages of its leader again, so it may be ahead of another. */
   markWhole(): void {
     this.unprovenIndex = Number.POSITIVE_INFINITY
     this.set(NOTES.partial, '')
@@ -211,7 +211,7 @@ export class QueueNotes implements TurnMember {
     turn.logLater()
   }
 
-  /** POSITION-3 */
+  /** Logs the epoch before a synced note, so that no log of an earlier epoch counts as ahead of that note. */
   #logEpoch(): void {
     const { messageLog } = this.#dependencies
     const { epoch, index } = messageLog.lastEntryOf(this.#uid)

@@ -73,7 +73,8 @@ export function takeOverStandby(
 
   const { index } = readReceived(recovered.notes, Math.max(recovered.lastIndex, recovered.indexes.at(-1) ?? 0))
   const lastStored = recovered.indexes.at(-1)
-  const isExempt = !change.isPlanned && hasLengthLimit(settings) && lastStored !== undefined // RECEIVED-3
+  // Messages that were settled within the lag would push the unsettled ones out.
+  const isExempt = !change.isPlanned && hasLengthLimit(settings) && lastStored !== undefined
   if (isExempt) messageLog.appendNote(uid, 0 as Epoch, 0 as LogIndex, NOTES.exempt, String(lastStored))
 
   const text = siteChangeText(change.begunAt, index, epoch)

@@ -248,7 +248,7 @@ export class PeerLane {
     const session = this.#session
     for (const [index, records] of parked.entries()) {
       const at = this.#read(records, 0, mayDefer)
-      if (this.#session !== session || !this.isOpen) return // PEERLANE-4
+      if (this.#session !== session || !this.isOpen) return // No record of a closed session reaches the listener.
       this.#parkedBytes -= at
       if (at < records.length) {
         this.#parked = [records.subarray(at), ...parked.slice(index + 1)]
@@ -301,7 +301,7 @@ export class PeerLane {
     this.writer.setSessions(this.#session, this.#peerSession)
   }
 
-  /** PEERLANE-3. */
+  /** The peer has started again. The current session closes before the next opens. */
   #meet(from: number): void {
     this.#peerSession = from
     this.#close()
@@ -315,7 +315,7 @@ export class PeerLane {
   }
 
   #close(next: 'down' | 'greeting' = 'greeting'): void {
-    this.#finishRecord() // PEERLANE-6
+    this.#finishRecord() // The listener gets `closed` only after a record that continues in slices.
     this.#waiting = []
     this.#waitingBytes = 0
     this.#isCongested = false

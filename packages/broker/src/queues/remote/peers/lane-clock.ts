@@ -31,7 +31,7 @@ export class LaneClock {
     this.#time = time
   }
 
-  /** Hot. CLOCK-2 */
+  /** Hot. Writes a reading of this node's clocks, once before the replicated times of each round. */
   send(writer: BatchWriter): void {
     if (this.#sentRound === this.#turn.round) return
     this.#sentRound = this.#turn.round

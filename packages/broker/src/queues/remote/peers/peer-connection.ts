@@ -232,7 +232,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     else if (kind === KIND_CLOCK) this.#clock.receive(buffer, start)
     else if (kind === KIND_RECEIVED) this.#replaySender.received(readU64(buffer, start))
     else this.client.record(kind, buffer, start, end, isOwned)
-    if (kind === KIND_FLOW && !this.client.isStoppedByPeer) this.#options.resendBuffers.writable() // RESEND-10
+    // Fan-outs that paused for the leader's stop continue.
+    if (kind === KIND_FLOW && !this.client.isStoppedByPeer) this.#options.resendBuffers.writable()
     return true
   }
 

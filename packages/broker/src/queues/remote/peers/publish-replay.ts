@@ -100,8 +100,7 @@ export class ReplaySender implements ConfirmParts {
     const { lane, metadata, track } = this.#options
     const isDeferrable = tracker?.deferred !== undefined
     let sequence = 0
-    if (isDeferrable)
-      sequence = track(this, this.#copies.next) // REPLAY-4
+    if (isDeferrable) sequence = track(this, this.#copies.next)
     else if (tracker !== undefined) sequence = track(tracker, seqNo)
 
     if (this.#copies.isEmpty) this.#peerIncarnation = metadata.current.member(lane.peer)?.incarnation ?? 0
@@ -148,7 +147,7 @@ export class ReplaySender implements ConfirmParts {
     this.#wait?.end('fulfilled')
   }
 
-  /** REPLAY-1 */
+  /** Sends the copies before any other publish of the session, so that none is overtaken. */
   #resend(copies: UnconfirmedPublishes): void {
     this.#writeNumbering()
     let at = 0
@@ -231,7 +230,7 @@ export class ReplayReceiver {
     this.#options = options
   }
 
-  /** Hot. REPLAY-2 */
+  /** Hot. Whether this node has already had the next publish. */
   get isRepeated(): boolean {
     return this.#next < this.#firstNew
   }
@@ -246,7 +245,7 @@ export class ReplayReceiver {
     this.#firstAccepted = this.#next + 1
   }
 
-  /** Hot. REPLAY-3 */
+  /** Hot. A node that was declared unreachable parks publishes until it has returned, because its queues are down. */
   get mustPark(): boolean {
     const { metadata, nodeId } = this.#options
     return mayMemberReturn(metadata.current.member(nodeId))

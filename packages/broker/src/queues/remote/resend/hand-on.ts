@@ -66,7 +66,8 @@ export function handOn(
   }
   const isRestored = unsafelyRestored(queue.notes)
   const committed = unsafelyCommitted(queue.notes)
-  const sharedIndex = queue.record.syncSet.includes(record.leader) ? mirrors.dormantIndex : 0 // FORWARD-6
+  // A member of the sync set has the messages from before the queue woke.
+  const sharedIndex = queue.record.syncSet.includes(record.leader) ? mirrors.dormantIndex : 0
   queue.forEachStored(mirrors.safe, (index, position, meta) => {
     if (messageLog.isNumbered(position) || isRestored(index) || committed.has(index)) return
     if (index <= sharedIndex && !waiting.has(index)) return

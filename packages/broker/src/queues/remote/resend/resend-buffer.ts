@@ -91,7 +91,7 @@ export class ResendBuffer implements GateWaiter {
   #cursor = 1
   #leaderless: Timer | undefined = undefined
   #hasGivenUp = false
-  /** RESEND-5 */
+  /** The queue of a node's clean MQTT sessions. Its publishes are confirmed once that node is gone. */
   readonly #isOfCleanSessions: boolean
   #exitCheck: Timer | undefined = undefined
   /** Actions that must wait until the publishes before `sequence` have been sent. */
@@ -103,7 +103,7 @@ export class ResendBuffer implements GateWaiter {
   #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
   #window: WakeWindow | undefined = undefined
-  /** WINDOW-4 */
+  /** The queue has answered, and its leader has not reported since then that it is dormant. */
   #isKnownOpen = false
   /** WINDOW-5. Defined from the first wait at the full window until the queue answers. */
   #answerGate: FlowGate | undefined = undefined
@@ -178,7 +178,7 @@ export class ResendBuffer implements GateWaiter {
 
   /** Hot. Buffers and sends one part of a publish. `tracker` is called once for it. `shared`: see RESEND-9. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number, shared?: SharedRecord): void {
-    if (this.#isSuspended) this.retarget() // RESEND-6
+    if (this.#isSuspended) this.retarget() // A suspended buffer has missed the changes of its target.
     if (this.discardsPublishes) {
       tracker?.partDone(seqNo)
       return
@@ -329,7 +329,8 @@ export class ResendBuffer implements GateWaiter {
 
   /** Applies a leader's answer to `count` sequences. */
   settle(epoch: number, first: number, count: number, failure?: PartFailure): void {
-    if (this.#target?.epoch !== epoch) return // RESEND-3
+    // The current leader may lack the messages that another epoch has answered.
+    if (this.#target?.epoch !== epoch) return
     this.#isKnownOpen = true
     this.#settle(first, first + count, failure && { ...failure, queue: this.#record })
   }
@@ -351,7 +352,7 @@ export class ResendBuffer implements GateWaiter {
    * node (`isLost`), and under EXPIRY-3. With `keepsContent`, the sent ones stay until `releaseContent` (REFERENCE-4).
    */
   deleted(isLost: boolean, keepsContent = false): void {
-    const isFailed = (isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions // RESEND-5
+    const isFailed = (isLost || isExpiryLossless(this.#record)) && !this.#isOfCleanSessions
     const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
     this.#close(isFailed ? cause : undefined, keepsContent && this.#target?.kind === 'peer')
   }
@@ -378,7 +379,7 @@ export class ResendBuffer implements GateWaiter {
     if (this.#resendBuffers.isFullFor(this.#vhostPart)) this.#vhostPart.waiting.add(this)
   }
 
-  /** RESEND-8 */
+  /** Whether publishes without a confirm stay in the buffer while their queue is unavailable. */
   get #keepsWaitingPublishes(): boolean {
     const hasCapacity = this.#returnWait?.hasEnded === false || !this.#resendBuffers.isFilling
     if (this.#unconfirmed.isEmpty || !hasCapacity) return false
@@ -481,7 +482,8 @@ export class ResendBuffer implements GateWaiter {
     while (this.#cursor < unconfirmed.next && lane.isOpen && client.sessionCount === session && !lane.isCongested) {
       const sequence = this.#cursor
       if (unconfirmed.isPagedOut(sequence)) return
-      if (client.isStoppedByPeer && client.bytesSinceStop >= this.#resendBuffers.afterStopBytesMax) return // RESEND-10
+      // The leader stores a copy for each queue, so a fan-out pauses soon after a stop.
+      if (client.isStoppedByPeer && client.bytesSinceStop >= this.#resendBuffers.afterStopBytesMax) return
       this.#cursor = sequence + 1
       if (!unconfirmed.find(sequence, nowMs)) continue
       const { found, foundFlags, foundOrigin } = unconfirmed

@@ -85,7 +85,7 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
   get isFilling(): boolean {
     return this.#bufferedBytes > this.#bufferedBytesMax / 4
   }
-  /** RESEND-10 */
+  /** The most bytes that a fan-out sends after the leader has stopped this node's publishers. */
   get afterStopBytesMax(): number {
     return AFTER_STOP_BYTES_MAX * this.account.node.budgetScale
   }
@@ -223,7 +223,7 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
     if (resendBuffer === undefined) {
       // REFERENCE-4. The content of a deleted queue must not fill the buffers for longer than necessary.
       const deleted = this.#deleted.get(readU64(buffer, start) as QueueUid)
-      if (deleted?.epoch !== epoch) return // RESEND-3
+      if (deleted?.epoch !== epoch) return // Another epoch's leader may lack the message.
       readProduced(buffer, start + 12, (first, count) => deleted.releaseContent(first, count))
       return
     }

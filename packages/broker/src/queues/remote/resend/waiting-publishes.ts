@@ -129,7 +129,7 @@ export class WaitingPublishes {
     if (queue === undefined) return undefined
     // The gate limits the messages for a queue that has returned.
     const admitted = this.hasCapacity(queue, message) ? targets : targets.filter((target) => target.takesPublishes)
-    if (admitted.length < targets.length) this.#warn(queue, 'the memory limit is reached') // WAITING-2
+    if (admitted.length < targets.length) this.#warn(queue, 'the memory limit is reached')
 
     const { pendingReturn } = message
     deferred?.expect(0, targets.length)
@@ -214,13 +214,13 @@ export class WaitingPublishes {
     return target?.takesPublishes === true ? target : undefined
   }
 
-  /** WAITING-3 */
+  /** Drops the messages if their queue is deleted, its node is gone, or the wait has timed out. */
   #keepOrDrop(wait: BacklogWait): void {
     const { current: metadata } = this.#options.metadata
     const queue = metadata.queueByUid(wait.held.queue.uid)
     if (queue === undefined) wait.end('queueDeleted')
     else wait.count(outageOfQueue(metadata, queue), CHECK_MS)
-    wait.held.gate.open() // WAITING-2
+    wait.held.gate.open() // No publisher waits for an unreachable node.
   }
 
   #sendOldest(backlog: Backlog): FlowGate | undefined {
@@ -263,7 +263,8 @@ export class WaitingPublishes {
     failPart(this.#options.refusals, deferred, 0, failure)
     if (pendingReturn === undefined) return
     pendingReturn.queueCount -= 1
-    if (pendingReturn.queueCount === 0) pendingReturn.channel.returned?.(message) // WAITING-4
+    // A mandatory message is returned only if all its queues have dropped it.
+    if (pendingReturn.queueCount === 0) pendingReturn.channel.returned?.(message)
   }
 
   #remove({ queue, gate }: Backlog): void {

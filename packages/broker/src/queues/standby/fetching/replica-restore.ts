@@ -81,7 +81,8 @@ export class ReplicaRestore {
     this.#logMissing(copies)
 
     const { notes, lastIndex } = this.#replica()
-    if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex)) // RECEIVED-3
+    // Messages that were settled within the lag would push the unsettled ones out.
+    if (hasLengthLimit(this.#record.settings)) notes.set(NOTES.exempt, String(lastIndex))
     await this.#sync()
   }
 
@@ -105,7 +106,7 @@ export class ReplicaRestore {
     const [furthest] = settled.sort((one, other) => other.index - one.index)
     if (furthest !== undefined) await this.#takeNotes(furthest)
     for (const copy of copies) await this.#copyMessages(copy)
-    this.#noteSiteChange(0, 0) // RESORT-4
+    this.#noteSiteChange(0, 0) // Every restored message counts as delivered.
   }
 
   /** RESORT-10. The notes stay, because all standby replicas have been released alike. */
@@ -165,7 +166,7 @@ export class ReplicaRestore {
     }
   }
 
-  /** RESORT-3 */
+  /** The queue gets the notes of the replica that has followed it furthest. */
   #noteChanges(copy: ListedCopy): readonly Note[] {
     const { notes, index } = copy
     const { notes: own, lastIndex } = this.#replica()
@@ -221,7 +222,7 @@ export class ReplicaRestore {
   #replica(): Replica {
     if (!this.#isWanted) throw new Error('the restore has ended')
     const replica = this.#dependencies.registry().hold(this.#record)
-    replica.markPossiblyOutOfSync() // RESORT-4
+    replica.markPossiblyOutOfSync()
     return replica
   }
 }

@@ -76,8 +76,8 @@ export class PageNumbers {
 
   #isInUse(number: number): boolean {
     if (number === 0) return true // A free page has the number 0.
-    if (this.#inMemory.has(number) || this.#pagedOut.has(number)) return true // PAGENUMBER-2
-    return this.#reserved.has(number) // PAGENUMBER-3
+    if (this.#inMemory.has(number) || this.#pagedOut.has(number)) return true
+    return this.#reserved.has(number) // A moved message is still known by a position with this number.
   }
 
   /** Only the short cycle of a simulation can become crowded. The full one has more numbers than a node has memory for. */

@@ -254,7 +254,8 @@ export class PeerClient implements ConsumerPeer {
 
   /** Hot. */
   settle(settles: OutgoingSettles, index: LogIndex, outcome: MachineOutcome): void {
-    if (!this.#lane.isOpen) return // PEERCLIENT-3
+    // The peer has requeued the message, and the next session must not get this settlement.
+    if (!this.#lane.isOpen) return
     if (this.#settles.add(settles, index, outcome)) this.#scheduleFlush()
   }
 
@@ -521,7 +522,7 @@ export class PeerClient implements ConsumerPeer {
   }
 
   #begin(request: PendingRequest, uid: QueueUid, timeoutMs: number, outlastsStall = true): ByteWriter {
-    this.writeSettles() // PEERCLIENT-4
+    this.writeSettles() // A request must see the effect of earlier settlements.
     const body = this.#body
     body.reset()
     body.u32(this.#requests.add(request, timeoutMs, outlastsStall))

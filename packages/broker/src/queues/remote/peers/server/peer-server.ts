@@ -241,12 +241,12 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const queue = handle?.dormant?.isReplicated === true ? handle.awakeForPeer() : handle?.queue
       if (queue !== undefined) {
         const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
+        // A delayed publish without an epoch would be enqueued after later ones.
         if (isInOrder) targets.add(queue, queue.admit(message, isAnswered))
-        else targets.addRefusal({ cause: 'leaderChanged', queue: queue.record }) // PEERSERVER-6
+        else targets.addRefusal({ cause: 'leaderChanged', queue: queue.record })
       } else if (handle !== undefined) handle.admitTo(targets, message, isAnswered)
       else if (this.#served.isNotAppliedYet(uid)) return 'parked'
-      else if (this.#served.isSealed(uid))
-        targets.addRefusal({ cause: 'queueDeleted' }) // EXPIRY-3
+      else if (this.#served.isSealed(uid)) targets.addRefusal({ cause: 'queueDeleted' })
       else if (this.#served.isKnown(uid)) targets.addRefusal({ cause: 'leaderChanged' })
     }
     const { failure } = targets

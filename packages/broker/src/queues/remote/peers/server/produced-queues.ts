@@ -128,7 +128,7 @@ export class ProducedQueues {
     const turn = this.#options.served.epochState(uid, epoch)
     if (turn !== 'deleted') return turn === 'over'
     const gone = new ProducedAnswers(uid, epoch) // A publish to a deleted queue is confirmed, as in RabbitMQ.
-    const isSealed = (flags & PRODUCE_NEEDS_QUEUE) !== 0 || this.#options.served.isSealed(uid) // EXPIRY-3
+    const isSealed = (flags & PRODUCE_NEEDS_QUEUE) !== 0 || this.#options.served.isSealed(uid)
     if (isSealed) gone.refused.add(sequence, encodeFailure({ cause: 'queueDeleted' }))
     else gone.done.add(sequence)
     this.#list(gone)
@@ -152,7 +152,7 @@ export class ProducedQueues {
     return produced
   }
 
-  /** VISIT-7 */
+  /** Withholds the answers until the visit ends, so that the queue counts in the peer's window meanwhile. */
   #listDuringVisit(answers: ProducedAnswers, { mirrors }: LocalQueue, visit: Visit): void {
     if (answers.isWithheld) return
 

@@ -102,7 +102,9 @@ export class ProducerIntake implements ConfirmParts {
     return firstEpoch < producers.since ? 'unknown' : 'new'
   }
 
-  /** FORWARD-5 */
+  /**
+   * An index beyond the epoch's ranges may be an earlier leader's, and does not show that this leader has the message.
+   */
   #fateOfIndex(epoch: number, index: number): SequenceFate {
     const { notes, record } = this.queue
     const fate = notes.producers.fateOfIndex(epoch, index)
