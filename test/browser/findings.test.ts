@@ -89,7 +89,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.inspect('a queue that is down')
 
     await tour.open(['nodes', console.cluster.node(2).name])
-    await page.getByText(/deletes every queue that has no other replica.*3 queues that last had 2 messages/).waitFor()
+    await page.getByText(/^Queue 'single-1' in vhost '\/' will be deleted/).waitFor()
+    await page.getByText(/^Unknown: the number of messages that queue 'single-1' .* it had 2 at/).waitFor()
     await row('single-1').getByText('deleted').waitFor()
     await tour.inspect('a node that is down')
   })

@@ -78,7 +78,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     await page.getByRole('button', { name: 'Delete' }).click()
     const question = page.getByRole('dialog')
-    await question.getByText('1 queue with').waitFor()
+    await question.getByText(/^Queue .* will be deleted/).waitFor()
     await question.getByRole('textbox').fill(`${AWKWARD}[U+202E]`)
     await question.getByRole('button', { name: 'Delete vhost' }).click()
     await page.getByText('1 vhost', { exact: true }).waitFor()

@@ -131,7 +131,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues', '/', 'none-fits'])
     await page.getByRole('button', { name: 'Delete', exact: true }).click()
     const question = page.getByRole('dialog')
-    await question.getByText('1 message retained after being dropped will be lost').waitFor()
+    await question.getByText(/^1 message of .* will be lost, because the retained dropped messages/).waitFor()
     expect(await question.getByRole('button', { name: 'Delete queue' }).isDisabled()).toBe(true)
     await question.getByRole('button', { name: 'Cancel' }).click()
     await question.waitFor({ state: 'hidden' })

@@ -135,7 +135,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page } = visited
     await console.api('PUT', 'vhosts/leaving')
     const { promise: hasMoved, resolve: moved } = Promise.withResolvers<void>()
-    await page.route('**/api/vhosts/leaving', async (route) => {
+    await page.route('**/api/confirmed/vhosts/leaving', async (route) => {
       if (route.request().method() === 'DELETE') await hasMoved
       await route.continue()
     })

@@ -1,14 +1,16 @@
 /** The dry run of a move: the messages that leave the source, and those that the limits of the targets would drop. */
 import type { MessageRange } from '@warren/broker'
 import { ok, type QueueName } from '@warren/kernel'
-import { isRetaining, type QueueRecord } from '@warren/model'
+import type { Metadata, QueueRecord } from '@warren/model'
+import { deadLetterRoute } from '../effects/dead-letter-route.ts'
+import { type Drop, fateOf } from '../effects/queue-changes.ts'
+import { countsOf, unknownCount } from '../effects/queue-counts.ts'
 import type { MoveDestination, MoveObstacle } from '../node/jobs.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesText, positionOf, unackedNotes, uncounted } from '../queues/counted-range.ts'
 import { purgeEffects } from '../queues/purge-effects.ts'
-import { queueNumbers } from '../queues/queue-view.ts'
 import { type ActionContext, defineQueueAction, type Outcome, unavailable } from '../registry/action.ts'
-import { combinedEffects, type Fate, type FoundEffects, queueObject } from '../registry/effects.ts'
+import { combinedEffects, type Fate, type FoundEffects, joinedEffects, queueObject } from '../registry/effects.ts'
 import { objectText } from '../registry/effects-report.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { countMaxOf } from './move-job.ts'
@@ -116,19 +118,24 @@ async function targetEffects(
     }
     return record === undefined || arrivals.messages === 0 ? [] : [{ record, arrivals }]
   })
-  const limited = targets.map(({ record }) => record).filter(hasLengthLimit)
-  const numbers = await queueNumbers(context, limited, { contents: false, warnings: [] })
-  return combinedEffects(
-    ...targets.flatMap(({ record, arrivals }) => [
-      { notes: arrivalNotes(record, arrivals) },
-      hasLengthLimit(record) ? overflowEffects(record, arrivals, numbers.get(record.uid)) : {},
-      expiryEffects(record, arrivals),
-    ]),
+  const numbers = await countsOf(context, targets.map(({ record }) => record).filter(mayDrop))
+  const lossesIn = (target: QueueRecord, arrivals: Arrivals): FoundEffects => {
+    if (!mayDrop(target)) return {}
+    const own = numbers.get(target.uid)
+    if (own === undefined) return { unknown: [unknownCount(context, target, 'drops')] }
+    const { metadata } = context.app
+    return combinedEffects(
+      overflowEffects(metadata, target, arrivals, own),
+      expiryEffects(metadata, target, arrivals, own),
+    )
+  }
+  return joinedEffects(
+    targets.flatMap(({ record, arrivals }) => [{ notes: arrivalNotes(record, arrivals) }, lossesIn(record, arrivals)]),
   )
 }
 
-function hasLengthLimit({ settings }: QueueRecord): boolean {
-  return settings.messagesMax !== undefined || settings.messageBytesMax !== undefined
+function mayDrop({ settings: { messagesMax, messageBytesMax, messageTtlMs } }: QueueRecord): boolean {
+  return (messagesMax ?? messageBytesMax ?? messageTtlMs) !== undefined
 }
 
 function arrivalNotes({ name, settings: { stream } }: QueueRecord, { messages, isExact }: Arrivals): readonly string[] {
@@ -139,13 +146,12 @@ function arrivalNotes({ name, settings: { stream } }: QueueRecord, { messages, i
     : [arrival]
 }
 
-function overflowEffects(target: QueueRecord, arrivals: Arrivals, numbers: StatisticsJson | undefined): FoundEffects {
-  const object = queueObject(target)
-  if (numbers === undefined) {
-    const text = `the number of messages that ${objectText(object)} would drop at its length limit, because its leader is not responding`
-    return { unknown: [{ object, text }] }
-  }
-
+function overflowEffects(
+  metadata: Metadata,
+  target: QueueRecord,
+  arrivals: Arrivals,
+  numbers: StatisticsJson,
+): FoundEffects {
   const { messagesMax = Infinity, messageBytesMax = Infinity, overflow } = target.settings
   const messages = numbers.messagesReady + (numbers.messagesDelayed ?? 0) + arrivals.messages
   const bodyBytes = numbers.messageBytesReady + arrivals.bodyBytes
@@ -167,27 +173,28 @@ function overflowEffects(target: QueueRecord, arrivals: Arrivals, numbers: Stati
   const limit = exceedsBytes
     ? `${messageBytesMax.toLocaleString('en-US')} bytes (about ${messagesText(excess)} too many)`
     : messagesText(messagesMax)
-  return dropped(target, exceedsBytes ? messages : excess, isExact, `its length limit is ${limit}`)
+  const drop = { count: exceedsBytes ? messages : excess, unacknowledged: 0, reason: `its length limit is ${limit}` }
+  return dropped(metadata, target, isExact ? drop : { ...drop, at_most: true }, {
+    ...numbers,
+    messageBytesReady: bodyBytes,
+  })
 }
 
 /** A message's time in the target begins when it arrives there. */
-function expiryEffects(target: QueueRecord, { messages }: Arrivals): FoundEffects {
+function expiryEffects(
+  metadata: Metadata,
+  target: QueueRecord,
+  arrivals: Arrivals,
+  numbers: StatisticsJson,
+): FoundEffects {
   const { messageTtlMs } = target.settings
   if (messageTtlMs === undefined) return {}
-  return dropped(
-    target,
-    messages,
-    false,
-    `its messages expire unless they are consumed within ${messageTtlMs.toLocaleString('en-US')} ms`,
-  )
+  const reason = `its messages expire unless they are consumed within ${messageTtlMs.toLocaleString('en-US')} ms`
+  const drop = { count: arrivals.messages, unacknowledged: 0, at_most: true, reason } as const
+  return dropped(metadata, target, drop, { ...numbers, messageBytesReady: arrivals.bodyBytes })
 }
 
-function dropped(target: QueueRecord, count: number, isExact: boolean, reason: string): FoundEffects {
-  const fate =
-    target.settings.deadLetterExchange !== undefined ? 'dead_lettered' : isRetaining(target) ? 'retained' : 'lost'
-  return {
-    messages: [
-      { object: queueObject(target), fate, count, unacknowledged: 0, reason, ...(!isExact && { at_most: true }) },
-    ],
-  }
+/** The bytes in `numbers` decide whether the target can retain all dropped messages. */
+function dropped(metadata: Metadata, target: QueueRecord, drop: Drop, numbers: StatisticsJson): FoundEffects {
+  return fateOf({ before: target, after: target }, deadLetterRoute(metadata, target), drop, numbers)
 }

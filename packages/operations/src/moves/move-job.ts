@@ -214,7 +214,8 @@ export class MoveJob implements Job {
 
 /** The most messages that the order may take. */
 export function countMaxOf({ select, range }: MoveOrder): number {
-  return Math.min(select.kind === 'first' ? select.count : Infinity, range?.count ?? Infinity)
+  const selected = select.kind === 'first' ? select.count : select.kind === 'indexes' ? select.indexes.length : Infinity
+  return Math.min(selected, range?.count ?? Infinity)
 }
 
 export function planOf(

@@ -196,9 +196,8 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
   if (record === undefined) return { refused: 'notLed' }
   if (order.isDryRun) return { forecast: await forecastMove(app, record, order) }
   if (!app.jobs.hasCapacity) return { refused: 'tooManyJobs' }
-  const { select } = order
   const { messagesReady = 0 } = app.ledQueue(record.uid)?.numbers ?? {}
-  const total = Math.min(select.kind === 'indexes' ? select.indexes.length : messagesReady, countMaxOf(order))
+  const total = Math.min(order.select.kind === 'indexes' ? Infinity : messagesReady, countMaxOf(order))
   const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node.name), total })
   app.jobs.add(job)
   void job.run() // Never rejects.

@@ -3,14 +3,14 @@
  */
 
 import { signal } from '@preact/signals'
-import type { FoundObject, Queue } from '@warren/operations/types'
+import type { FoundObject } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { confirmDelete, confirmPurge } from '../pages/queues/queue-confirmations.ts'
+import { confirmQueueAction } from '../pages/queues/queue-confirmations.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
 import { go } from '../state/address-bar.ts'
-import { apiPath, callApi } from '../state/api.ts'
+import { callApi } from '../state/api.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
@@ -124,11 +124,10 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
   if (action !== undefined) {
     if (kind !== 'queue' || vhost === null) return []
     if (!mayAccess(action === 'purge' ? 'read' : 'configure', vhost)) return []
-    const run = (): void => {
-      const queue = callApi<Queue>(apiPath('queues', vhost, name))
-      void queue.then(action === 'purge' ? confirmPurge : confirmDelete, () => go(addressOfObject(object)))
-    }
-    return [{ kind: `queue in ${vhost}`, title: `${action === 'purge' ? 'Purge' : 'Delete'} ${name}`, run }]
+    const verb = action === 'purge' ? 'Purge' : 'Delete'
+    return [
+      { kind: `queue in ${vhost}`, title: `${verb} ${name}`, run: () => confirmQueueAction(verb, { vhost, name }) },
+    ]
   }
   const title = name === '' ? '(default)' : name
   return [{ kind: vhost === null ? kind : `${kind} in ${vhost}`, title, run: () => go(addressOfObject(object)) }]

@@ -9,8 +9,9 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { watchPage } from '../state/address-bar.ts'
 import { callApi } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
-import { isGrave } from '../state/effects.ts'
+import { dryRun, isGrave, sendConfirmed } from '../state/effects.ts'
 import { refreshAll } from '../state/live.ts'
+import type { ApiRequest } from '../text/shell.ts'
 import { visibleText } from '../text/visible-text.ts'
 import { attempted, canRun, checked, effectLines, firstState, type Step, type StepState } from './confirmation-steps.ts'
 import { Name, TextList } from './name.tsx'
@@ -48,6 +49,30 @@ export function confirmAction(asked: Confirmation): void {
   reason.value = ''
   lastId += 1
   confirmation.value = { ...asked, id: lastId }
+}
+
+export type Question = Omit<Confirmation, 'steps' | 'onDone'>
+
+/**
+ * For a form whose request has a dry run. Sends a harmless request at once, and otherwise asks. `after` receives the
+ * response in either case. Rejects with ApiError before the dialog opens, so that the form can show the error.
+ */
+export async function submitChecked(
+  request: ApiRequest,
+  question: Question & { readonly isAlwaysAsked?: boolean },
+  after: (answer: unknown) => unknown,
+): Promise<void> {
+  const isSamePage = watchPage()
+  let effects = await dryRun(request)
+  if (effects.harmless && question.isAlwaysAsked !== true) {
+    const attempt = await sendConfirmed(request, effects)
+    if (attempt.kind === 'done') {
+      await after(attempt.answer)
+      return
+    }
+    effects = attempt.effects
+  }
+  if (isSamePage()) confirmAction({ ...question, steps: [{ name: question.button, request, effects, after }] })
 }
 
 /** For a route that has no dry run. */
@@ -88,7 +113,7 @@ function useSteps(steps: readonly Step[]) {
   return { states, runAll }
 }
 
-function Dialog(confirmed: Confirmation): JSX.Element {
+function Dialog(confirmed: Confirmation & { readonly id: number }): JSX.Element {
   const { title, vhost, button, steps, hasReason, onSuccess, onDone } = confirmed
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
@@ -97,7 +122,8 @@ function Dialog(confirmed: Confirmation): JSX.Element {
   const [isBusy, setBusy] = useState(false)
   useEffect(() => dialog.current?.showModal(), [])
   const close = (): void => {
-    confirmation.value = undefined
+    // A step may have opened the next confirmation.
+    if (confirmation.value?.id === confirmed.id) confirmation.value = undefined
   }
   useLayoutEffect(() => {
     // The dialog belongs to the page on which it was opened. It stays while its steps run, to report their failures.

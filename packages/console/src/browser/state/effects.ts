@@ -30,6 +30,5 @@ export async function sendConfirmed({ method, path, body }: ApiRequest, { confir
 
 /** Whether the effects cannot be undone, so that the user must type to confirm them. */
 export function isGrave({ totals, access, connections, objects, unknown }: Effects): boolean {
-  const harmsOthers = objects.some(({ change }) => change === 'harmed')
-  return totals.lost > 0 || harmsOthers || [access, connections, unknown].some((list) => list.length > 0)
+  return totals.lost > 0 || [objects, access, connections, unknown].some((list) => list.length > 0)
 }

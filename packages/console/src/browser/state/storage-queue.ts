@@ -2,7 +2,7 @@
 
 import type { Queue } from '@warren/operations/types'
 import { type StorageQueue, storageQueueName } from '../text/storage-queue-name.ts'
-import { apiPath, callApi, withQuery } from './api.ts'
+import { apiPath, withQuery } from './api.ts'
 import type { Page } from './api-types.ts'
 import { useLive } from './live.ts'
 
@@ -14,11 +14,6 @@ export function useStorageQueue(vhost: string, storage: StorageQueue | undefined
   const path = storage === undefined ? undefined : storageQueuePath(vhost, storage)
   const { value, path: answered } = useLive<Page<Queue>>(path)
   return storage === undefined || value === undefined || answered !== path ? undefined : storageQueueIn(value, storage)
-}
-
-/** Counts the stored messages. Rejects with ApiError. */
-export async function countStored(vhost: string, storage: StorageQueue): Promise<number> {
-  return storageQueueIn(await callApi<Page<Queue>>(storageQueuePath(vhost, storage)), storage)?.messages ?? 0
 }
 
 /** Queries the list, because fetching a missing queue would log a 404 in the browser. */

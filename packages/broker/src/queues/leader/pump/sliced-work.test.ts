@@ -168,6 +168,25 @@ test('a purge of a range drops its delayed messages, but no later ones', async (
   expect(sink.seen).toEqual(['new*'])
 })
 
+test('a range stays valid while its paged-out queue falls asleep and takes more messages', async () => {
+  const cluster = await QueueCluster.sleeping(1000, ['a'], { pageBytes: 1024, memoryBytes: 0 })
+  const uid = await cluster.declare('q', 'a')
+  const { directory } = cluster.node('a')
+  for (let i = 0; i < 50; i += 1) cluster.publish('a', [cluster.handle('a', uid)], 'old'.repeat(50))
+  await cluster.quiet()
+  const range = directory.localQueue(uid).operator.waitingRange()
+  for (let i = 0; i < 6; i += 1) await cluster.pass(500)
+  cluster.publish('a', [cluster.handle('a', uid)], 'new')
+  await cluster.quiet()
+  expect(directory.dormant.find(uid)?.size).toBe(51)
+
+  directory.localQueue(uid).operator.purgeRange(range, () => {})
+  const sink = new TestSink()
+  consume(cluster.handle('a', uid), sink)
+  await cluster.quiet()
+  expect(sink.seen).toEqual(['new'])
+})
+
 test('a purge of a range works in slices, and ends at its count', async () => {
   const { cluster, uid, count, node } = await withBacklog({})
   const { operator } = node.directory.localQueue(uid)

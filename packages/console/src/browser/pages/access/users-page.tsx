@@ -3,7 +3,7 @@
 import type { PermissionAnswer, TopicPermission, UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { closeForm, Form, FormLink, FormSlot, Panel, replaceWarning } from '../../parts/form/form.tsx'
@@ -15,14 +15,13 @@ import { LoadState, Notice } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import type { Permission } from '../../state/api-types.ts'
 import { vhosts } from '../../state/cluster.ts'
 import { useLive } from '../../state/live.ts'
 import { usePreview } from '../../state/preview.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
-import { counted } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { visibleText } from '../../text/visible-text.ts'
 import { Limits } from './limits/limits.tsx'
@@ -154,7 +153,7 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
           user === undefined ? null : (
             <>
               <FormLink form="change">Edit</FormLink>
-              <button type="button" class="danger" onClick={() => void confirmDelete(name)}>
+              <button type="button" class="danger" onClick={() => confirmDelete(name)}>
                 Delete
               </button>
             </>
@@ -196,19 +195,12 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
   )
 }
 
-async function confirmDelete(name: string): Promise<void> {
-  const connections = await callApi<readonly unknown[]>(apiPath('connections', 'username', name))
+function confirmDelete(name: string): void {
   confirmAction({
     title: `Delete user ${name}?`,
-    lines: [
-      'The user’s permissions will be deleted',
-      connections.length === 0
-        ? 'The user has no connections'
-        : `${counted(connections.length, 'connection')} will be closed`,
-    ],
-    typed: connections.length > 0 ? name : undefined,
+    typed: name,
     button: 'Delete user',
-    steps: [deleteStep(name, apiPath('users', name))],
+    steps: [checkedDeleteStep(name, apiPath('users', name))],
     onSuccess: () => go(hashOf(['users'])),
   })
 }
@@ -281,6 +273,7 @@ function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Elem
             : { method: 'PUT', path: apiPath('permissions', vhost, name), body: { ...PRESETS[preset] } }
         }
         confirmation={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
+        effectsDialog={{ title: `Change user ${name}?`, button: 'Save user' }}
         nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, preset })}
         problem={secret === 'set' && password === '' ? { field: 'password', text: 'Enter a password.' } : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}

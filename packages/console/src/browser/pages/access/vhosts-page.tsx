@@ -4,7 +4,7 @@ import type { Vhost } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count, PerSecond } from '../../parts/amount.tsx'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, FormSlot, Panel, replaceWarning } from '../../parts/form/form.tsx'
@@ -15,12 +15,12 @@ import { Name, ObjectLink, State } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { go } from '../../state/address-bar.ts'
-import { apiPath, callApi, withQuery } from '../../state/api.ts'
-import { type Page, type Permission, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
+import { type Permission, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { isAdministrator } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
-import { counted, countText } from '../../text/amounts.ts'
+import { countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { LIMITS, type LimitUsage } from './limits/known-limits.ts'
 import { LimitMeter, Limits } from './limits/limits.tsx'
@@ -190,7 +190,7 @@ export function VhostPage({ name }: { readonly name: string }): JSX.Element {
                 Queues
               </a>
               <FormLink form="change">Edit</FormLink>
-              <button type="button" class="danger" onClick={() => void confirmDelete(name)}>
+              <button type="button" class="danger" onClick={() => confirmDelete(name)}>
                 Delete
               </button>
             </>
@@ -254,21 +254,13 @@ function NodeStates({ vhost: { cluster_state: states = {} } }: { readonly vhost:
   )
 }
 
-async function confirmDelete(name: string): Promise<void> {
-  const queues = await callApi<Page<unknown>>(apiPath('queues', name), {
-    query: { page: 1, page_size: 1, columns: 'name' },
-  })
-  const vhost = await callApi<Vhost>(apiPath('vhosts', name))
+function confirmDelete(name: string): void {
   confirmAction({
     title: `Delete vhost ${name}?`,
-    lines: [
-      `${counted(queues.total_count, 'queue')} with ${counted(vhost.messages ?? 0, 'message')} will be lost`,
-      'The vhost’s exchanges, bindings, policies and permissions will be deleted',
-      'Connections to the vhost will be closed',
-    ],
+    lines: ['The vhost’s exchanges, bindings, policies and permissions will be deleted.'],
     typed: name,
     button: 'Delete vhost',
-    steps: [deleteStep(name, apiPath('vhosts', name))],
+    steps: [checkedDeleteStep(name, apiPath('vhosts', name))],
     onSuccess: () => go(hashOf(['vhosts'])),
   })
 }

@@ -3,7 +3,6 @@ import {
   type ClusterFacts,
   type ClusterMember,
   clusterSummary,
-  removalText,
   separations,
   unsafeToStopReason,
 } from './cluster-text.ts'
@@ -65,16 +64,4 @@ test('a partitioned node reports no quorum, and since when the others are unreac
 test('no time is shown if the node does not report one', () => {
   const facts = cluster(3, [member('a', { view: { ...VIEW, reachable_nodes: ['a', 'c'] } }), member('b'), member('c')])
   expect(separations(facts)).toEqual([{ text: 'a cannot reach b', sinceMs: undefined }])
-})
-
-test.each([
-  [{ queues: 0, messages: 0, unmeasured: 0 }, 'currently none.'],
-  [{ queues: 2, messages: 1, unmeasured: 0 }, '2 queues that last had 1 message.'],
-  [
-    { queues: 2, messages: 5, unmeasured: 1 },
-    '2 queues that last had 5 messages, not counting 1 queue of unknown size.',
-  ],
-  [{ queues: 2, messages: 0, unmeasured: 2 }, '2 queues of unknown size.'],
-])('the removal of a node that deletes %j is described as “%s”', (deleted, text) => {
-  expect(removalText({ total: 2, queues: [], deleted_on_removal: deleted }).split(': ')[1]).toBe(text)
 })

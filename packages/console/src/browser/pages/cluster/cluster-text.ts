@@ -1,10 +1,5 @@
 /** Summarises the quorum status and which nodes can be stopped safely. */
-import type {
-  ClusterFacts as Facts,
-  ClusterMember as Member,
-  SalvageReport,
-  UnavailableQueues,
-} from '@warren/operations/types'
+import type { ClusterFacts as Facts, ClusterMember as Member, SalvageReport } from '@warren/operations/types'
 import { counted } from '../../text/amounts.ts'
 
 /** The node types `state` as plain JSON, because it comes from members of any version. */
@@ -71,15 +66,4 @@ export function unsafeToStopReason({
   if (!running || isFree) return ''
   if (queues > 0 && sessions === queues) return `drain it first, to move ${counted(sessions, 'MQTT session')}`
   return queues > 0 ? `${counted(queues, 'queue')} would be unavailable` : 'required for quorum'
-}
-
-/** What `forget_cluster_node` would delete. `queues` is undefined until it has loaded. */
-export function removalText(queues: UnavailableQueues | undefined): string {
-  const rule = 'That deletes every queue that has no other replica, with its messages and bindings'
-  if (queues === undefined) return `${rule}.`
-  const { queues: count, messages, unmeasured } = queues.deleted_on_removal
-  if (count === 0) return `${rule}: currently none.`
-  if (unmeasured === count) return `${rule}: ${counted(count, 'queue')} of unknown size.`
-  const unknown = unmeasured === 0 ? '' : `, not counting ${counted(unmeasured, 'queue')} of unknown size`
-  return `${rule}: ${counted(count, 'queue')} that last had ${counted(messages, 'message')}${unknown}.`
 }

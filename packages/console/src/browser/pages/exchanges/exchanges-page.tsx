@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Chart } from '../../parts/chart/chart.tsx'
 import { historyQuery, NACKS, RangeChoice, rangeOf, rateSeries } from '../../parts/chart/history.tsx'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable, rowsAcceptedBy } from '../../parts/form/argument-values.ts'
@@ -18,13 +18,13 @@ import { ObjectLink, Tag } from '../../parts/name.tsx'
 import { Loading, LoadState } from '../../parts/notice.tsx'
 import { openTab, PageHead, Tabs } from '../../parts/page-head.tsx'
 import { address, go } from '../../state/address-bar.ts'
-import { apiPath, callApi, withQuery } from '../../state/api.ts'
+import { apiPath, withQuery } from '../../state/api.ts'
 import { UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { mayAccess, usePermissions } from '../../state/permissions.ts'
 import { useStorageQueue } from '../../state/storage-queue.ts'
 import { DEFAULT_EXCHANGE, exchangePart, hashOf } from '../../text/address.ts'
-import { counted, countText, rateText } from '../../text/amounts.ts'
+import { countText, rateText } from '../../text/amounts.ts'
 import { type StorageQueue, storageQueueName } from '../../text/storage-queue-name.ts'
 import { MessagesTab } from '../messages/messages-tab.tsx'
 import { EXCHANGE_ARGUMENTS } from '../policies/known-arguments.ts'
@@ -198,17 +198,12 @@ export function ExchangePage({ vhost, name }: ObjectName): JSX.Element {
   const permissions = usePermissions('exchanges', vhost, exchange === undefined ? undefined : name)
   const storage = exchange === undefined ? undefined : storageOfExchange(exchange)
   const storageQueue = useStorageQueue(vhost, storage)
-  const waiting = storageQueue?.messages ?? 0
   return (
     <>
       <PageHead
         above={['Exchanges', hashOf(['exchanges'])]}
         name={isDefault ? '(default)' : name}
-        actions={
-          exchange === undefined ? null : (
-            <ExchangeActions exchange={exchange} permissions={permissions} waiting={waiting} />
-          )
-        }
+        actions={exchange === undefined ? null : <ExchangeActions exchange={exchange} permissions={permissions} />}
         tags={
           exchange === undefined ? null : (
             <>
@@ -333,10 +328,9 @@ function Bindings({ exchange: { vhost, name }, permissions }: ExchangeProps): JS
 
 interface ActionsProps extends ExchangeProps {
   /** The number of messages that the exchange stores. */
-  readonly waiting: number
 }
 
-function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.Element {
+function ExchangeActions({ exchange, permissions }: ActionsProps): JSX.Element {
   const { vhost, name, internal } = exchange
   const isOwn = name !== '' && !name.startsWith('amq.')
   const mayPublish = permissions.publish && internal !== true
@@ -346,7 +340,7 @@ function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.
       {mayPublish ? <FormLink form="publish">Publish</FormLink> : null}
       {mayBind ? <FormLink form="bind">Bind</FormLink> : null}
       {isOwn && permissions.configure ? (
-        <button type="button" class="danger" onClick={() => void confirmDelete(exchange, waiting)}>
+        <button type="button" class="danger" onClick={() => confirmDelete(exchange)}>
           Delete
         </button>
       ) : null}
@@ -360,32 +354,13 @@ function ExchangeActions({ exchange, permissions, waiting }: ActionsProps): JSX.
   )
 }
 
-/** Fetches the bindings first, so that the confirmation shows current counts. */
-async function confirmDelete(exchange: Exchange, waiting: number): Promise<void> {
-  const { vhost, name } = exchange
-  const [outgoing, incoming] = await Promise.all(
-    ['source', 'destination'].map((end) =>
-      callApi<readonly unknown[]>(apiPath('exchanges', vhost, name, 'bindings', end), { query: { columns: 'source' } }),
-    ),
-  )
-  const count = (outgoing?.length ?? 0) + (incoming?.length ?? 0)
+function confirmDelete({ vhost, name }: Exchange): void {
   confirmAction({
     title: `Delete exchange ${name}?`,
     vhost,
-    lines: [
-      ...(count === 0 ? ['The exchange has no bindings'] : [`${counted(count, 'binding')} will be deleted`]),
-      ...(waiting === 0 ? [] : [`${counted(waiting, 'message')} stored by the exchange will be lost`]),
-      'Publishing to the exchange will fail',
-    ],
-    typed: count + waiting > 0 ? name : undefined,
+    typed: name,
     button: 'Delete exchange',
-    steps: [
-      deleteStep(name, withQuery(apiPath('exchanges', vhost, name), { 'if-unused': count === 0 ? true : undefined })),
-    ],
-    onDone: (failed) => {
-      if (failed.length === 0) go(hashOf(['exchanges']))
-      // The exchange may have gained a binding. Ask again with new counts, or keep the dialog if that fails.
-      else confirmDelete(exchange, waiting).catch(() => undefined)
-    },
+    steps: [checkedDeleteStep(name, apiPath('exchanges', vhost, name))],
+    onSuccess: () => go(hashOf(['exchanges'])),
   })
 }

@@ -65,6 +65,7 @@ export function ShovelForm({ shovel }: { readonly shovel: Parameter | undefined 
       <Form
         action={shovel === undefined ? 'Add shovel' : 'Save shovel'}
         request={{ method: 'PUT', path: apiPath('parameters', 'shovel', where, name), body: { value } }}
+        effectsDialog={{ title: `Change shovel ${name}?`, vhost: where, button: 'Save shovel' }}
         ctl={ctlWords('set_parameter', ['shovel', name, exactText(value)], { vhost: where })}
         confirmation={() =>
           shovel === undefined ? replaceWarning('shovel', name, apiPath('parameters', 'shovel', where)) : undefined

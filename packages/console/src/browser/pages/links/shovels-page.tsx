@@ -4,7 +4,7 @@ import type { ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { ActionButton } from '../../parts/action-button.tsx'
 import { PerSecond } from '../../parts/amount.tsx'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments, Facts, Section, Stats } from '../../parts/facts.tsx'
 import { FormLink, FormSlot, openForm } from '../../parts/form/form.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
@@ -168,9 +168,8 @@ function confirmDelete({ vhost, name }: ObjectName): void {
   confirmAction({
     title: `Delete shovel ${name}?`,
     vhost,
-    lines: ['Messages that have not been moved will stay at the source'],
     button: 'Delete shovel',
-    steps: [deleteStep(name, apiPath('shovels', 'vhost', vhost, name))],
+    steps: [checkedDeleteStep(name, apiPath('shovels', 'vhost', vhost, name))],
     onSuccess: () => go(hashOf(['shovels'])),
   })
 }

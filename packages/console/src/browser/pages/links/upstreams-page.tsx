@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Arguments } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, type KnownArgument, rowsOf } from '../../parts/form/argument-values.ts'
@@ -81,9 +81,9 @@ export function UpstreamsPage(): JSX.Element {
 function confirmDelete({ vhost, name }: Parameter): void {
   confirmAction({
     title: `Delete upstream ${name}?`,
-    lines: [`The upstream’s links will stop; messages already in vhost ${vhost} will be kept`],
+    vhost,
     button: 'Delete upstream',
-    steps: [deleteStep(name, apiPath('parameters', UPSTREAM, vhost, name))],
+    steps: [checkedDeleteStep(name, apiPath('parameters', UPSTREAM, vhost, name))],
   })
 }
 
@@ -128,6 +128,7 @@ function UpstreamForm({ upstream }: { readonly upstream: Parameter | undefined }
       <Form
         action={upstream === undefined ? 'Add upstream' : 'Save upstream'}
         request={{ method: 'PUT', path: apiPath('parameters', UPSTREAM, where, name), body: { value } }}
+        effectsDialog={{ title: `Change upstream ${name}?`, vhost: where, button: 'Save upstream' }}
         ctl={ctlWords('set_parameter', [UPSTREAM, name, exactText(value)], { vhost: where })}
         confirmation={() =>
           upstream === undefined ? replaceWarning('upstream', name, apiPath('parameters', UPSTREAM, where)) : undefined

@@ -3,7 +3,7 @@ import type { MqttRetainedMessage, MqttSessionDetails, MqttSessionRow, ObjectNam
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Count } from '../../parts/amount.tsx'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Facts, Section, Stats } from '../../parts/facts.tsx'
 import { IfComplete } from '../../parts/gaps.tsx'
 import { type Column, countColumn, textColumn } from '../../parts/list/column.tsx'
@@ -35,9 +35,8 @@ export function confirmDeleteSession({ vhost, name }: ObjectName): void {
   confirmAction({
     title: `Delete session ${name}?`,
     vhost,
-    lines: ['The client will be disconnected, and its subscriptions and queued messages will be lost'],
     button: 'Delete session',
-    steps: [deleteStep(name, apiPath('mqtt', 'sessions', vhost, name))],
+    steps: [checkedDeleteStep(name, apiPath('mqtt', 'sessions', vhost, name))],
   })
 }
 

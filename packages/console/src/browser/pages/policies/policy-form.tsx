@@ -3,15 +3,15 @@
 import type { Policy, PolicyEffects } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, rowsOf } from '../../parts/form/argument-values.ts'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
-import { Form, Panel, replaceWarning, type Warning } from '../../parts/form/form.tsx'
+import { Form, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
 import { Name } from '../../parts/name.tsx'
 import { Notice } from '../../parts/notice.tsx'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import { usePreview } from '../../state/preview.ts'
 import { counted } from '../../text/amounts.ts'
 import { exactText } from '../../text/exact-json.ts'
@@ -57,13 +57,6 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
         ? undefined
         : { field: 'priority', text: 'The priority must be a whole number.' }
   const previewed = { ...body, name, operator: isOperators }
-  const confirmation = async (): Promise<Warning | undefined> => {
-    const replaced = policy === undefined ? await replaceWarning('policy', name, apiPath(kind, where)) : undefined
-    const losses = await policyLosses(where, previewed)
-    if (losses.length === 0) return replaced
-    const lines = [...(replaced?.lines ?? []), ...losses]
-    return { title: `Apply policy ${name}?`, vhost: where, lines, typed: name, button: 'Apply and drop messages' }
-  }
   const options = { vhost: where, priority, 'apply-to': target }
   return (
     <Panel title={policy === undefined ? 'Add a policy' : `Edit ${policy.name}`}>
@@ -76,7 +69,8 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
           options,
         )}
         problem={problem}
-        confirmation={confirmation}
+        confirmation={() => (policy === undefined ? replaceWarning('policy', name, apiPath(kind, where)) : undefined)}
+        effectsDialog={{ title: `Apply policy ${name}?`, vhost: where, typed: name, button: 'Apply policy' }}
       >
         {policy === undefined ? (
           <>
@@ -110,16 +104,13 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
   )
 }
 
-export function confirmDeletePolicy(kind: PolicyKind, { vhost, name, pattern }: Policy, onDone?: () => void): void {
+export function confirmDeletePolicy(kind: PolicyKind, { vhost, name }: Policy, onDone?: () => void): void {
   confirmAction({
     title: `Delete policy ${name}?`,
     vhost,
-    lines: [
-      `Objects matching “${pattern}” will use the matching policy with the next highest priority, if any`,
-      'Queues mirrored only by this policy will lose their mirrors',
-    ],
+    typed: name,
     button: 'Delete policy',
-    steps: [deleteStep(name, apiPath(kind, vhost, name))],
+    steps: [checkedDeleteStep(name, apiPath(kind, vhost, name))],
     onSuccess: () => onDone?.(),
   })
 }
@@ -164,18 +155,6 @@ function PolicyPreview({ vhost, policy }: { readonly vhost: string; readonly pol
       {changed > SHOWN_MAX ? <p class="quiet">and {counted(changed - SHOWN_MAX, 'more', 'more')}</p> : null}
     </section>
   )
-}
-
-/** Requests a new preview, because the displayed one may be out of date or still loading. */
-async function policyLosses(vhost: string, policy: { readonly definition: object }): Promise<readonly string[]> {
-  const { items, changed = 0 } = await callApi<PolicyEffects>(apiPath('policy-preview', vhost), {
-    method: 'POST',
-    body: policy,
-  })
-  const lines = items.flatMap(({ object, losses }) => losses.map((loss) => `${object.name}: ${loss}`))
-  const hasLimit = ['max-length', 'max-length-bytes', 'expires'].some((key) => key in policy.definition)
-  if (!hasLimit || changed <= items.length) return lines
-  return [...lines, `${counted(changed - items.length, 'more object')} could not be checked and may lose messages`]
 }
 
 function rules({ policy, definition }: PolicyEffects['items'][number]['before']): string {

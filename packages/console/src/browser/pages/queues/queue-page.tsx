@@ -40,7 +40,7 @@ import { ChangeForm, RetryForm, Spreading } from './in-place/change-forms.tsx'
 import { Moving, Pausing } from './in-place/operation-forms.tsx'
 import { numberSetting, textSetting } from './in-place/queue-settings.ts'
 import { idleText, LastUse } from './queue-activity.tsx'
-import { confirmDelete, confirmPurge } from './queue-confirmations.ts'
+import { confirmQueueAction } from './queue-confirmations.ts'
 import { Features } from './queue-features.tsx'
 import { QueueRate, stateOf } from './queues-page.tsx'
 
@@ -138,12 +138,12 @@ function QueueActions({ queue, permissions }: QueueProps): JSX.Element {
       {mayChange ? <Spreading queue={queue} /> : null}
       {permissions.configure && isServed && isStream ? <FormLink form="truncate">Truncate</FormLink> : null}
       {permissions.read && isServed && storage?.kind !== 'transactions' ? (
-        <button type="button" onClick={() => confirmPurge(queue)}>
+        <button type="button" onClick={() => confirmQueueAction('Purge', queue)}>
           Purge
         </button>
       ) : null}
       {permissions.configure && isShared && storage?.kind !== 'delayed' && storage?.kind !== 'transactions' ? (
-        <button type="button" class="danger" onClick={() => void confirmDelete(queue)}>
+        <button type="button" class="danger" onClick={() => confirmQueueAction('Delete', queue)}>
           Delete
         </button>
       ) : null}

@@ -22,13 +22,12 @@ import { rateOrZero } from '../../state/api-types.ts'
 import { availability, nodes } from '../../state/cluster.ts'
 import { mayAccess } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText, isKnown } from '../../text/amounts.ts'
+import { bytesText, counted, countText, isKnown } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { findingLabel } from '../findings/finding-text.ts'
 import { QUEUE_ARGUMENTS, QUEUE_TYPES, STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
 import { DEAD_LETTER_FIELDS } from './dead-letter-label.ts'
 import { conflictOf } from './in-place/queue-change.ts'
-import { sizeText } from './message-loss.ts'
 import { idleText } from './queue-activity.tsx'
 import { confirmBulkAction } from './queue-confirmations.ts'
 import { TypeAndFeatures } from './queue-features.tsx'
@@ -133,7 +132,7 @@ export function QueueRate({ queue, counter }: { readonly queue: Queue; readonly 
 function Ready({ queue: { messages_ready: ready, last_known_size: size } }: { readonly queue: Queue }): JSX.Element {
   if (size === undefined) return <Count of={ready} />
   return (
-    <span class="quiet" title={`Last known size: ${sizeText(size)}`}>
+    <span class="quiet" title={`Last known size: ${counted(size.messages, 'message')}, ${bytesText(size.bytes)}`}>
       ({countText(size.messages)})
     </span>
   )

@@ -5,19 +5,16 @@ import { type ComponentChildren, Fragment, type JSX } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { address, changeQuery, watchPage } from '../../state/address-bar.ts'
 import { callApi, problemsOf } from '../../state/api.ts'
-import { dryRun, sendConfirmed } from '../../state/effects.ts'
 import { refreshAll } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { type ApiRequest, hasCredentials, shellLine } from '../../text/shell.ts'
 import { CommandLines, ownCurlLine } from '../command-lines.tsx'
-import { type Confirmation, confirmAction } from '../confirmation.tsx'
+import { confirmAction, type Question, submitChecked } from '../confirmation.tsx'
 import { Icon } from '../icon.tsx'
 import { Name } from '../name.tsx'
 import { Notice } from '../notice.tsx'
 import { usePageVhost } from '../page-head.tsx'
 import { FormProblems } from './field-problems.tsx'
-
-export type Warning = Omit<Confirmation, 'steps' | 'onDone'>
 
 interface FormProps {
   /** The label of the submit button. */
@@ -31,10 +28,10 @@ interface FormProps {
   readonly ctl?: readonly string[] | undefined
   /** Further `ctl` commands. */
   readonly nextCtl?: readonly (readonly string[])[]
-  /** For a request that has a dry run: the dialog that shows its effects, unless they are harmless. */
-  readonly effectsDialog?: Warning | undefined
+  /** If `request` and `next` have dry runs: the dialog that shows their effects, unless they are harmless. */
+  readonly effectsDialog?: Question | undefined
   /** Called on submit. Returns a fixed question to ask first, if any. */
-  readonly confirmation?: (() => Warning | undefined | Promise<Warning | undefined>) | undefined
+  readonly confirmation?: (() => Question | undefined | Promise<Question | undefined>) | undefined
   /** Called whenever the button is pressed, before any request. */
   readonly onSubmit?: () => void
   /** Default: closes the form. */
@@ -62,27 +59,26 @@ export function Form({
   /** Sends the request, or leaves that to the confirmation dialog. */
   const begin = async (): Promise<void> => {
     const isSamePage = watchPage()
-    const after = async (answer: unknown): Promise<void> => {
-      if (next !== undefined) await send(next)
+    const finish = (answer: unknown): void => {
       if (isSamePage()) onDone(answer)
       refreshAll()
     }
     const warning = await confirmation?.()
-    if (effectsDialog === undefined) {
-      const run = async (): Promise<void> => after(await send(request))
-      if (warning === undefined) await run()
-      else confirmAction({ vhost, ...warning, steps: [{ name: action, run }] })
+    if (effectsDialog !== undefined) {
+      const question = { vhost, ...effectsDialog }
+      const after = (answer: unknown) =>
+        next === undefined ? finish(answer) : submitChecked(next, question, () => finish(answer))
+      await submitChecked(request, { ...question, ...warning, isAlwaysAsked: warning !== undefined }, after)
       return
     }
 
-    let effects = await dryRun(request)
-    if (!isSamePage()) return
-    if (effects.harmless && warning === undefined) {
-      const attempt = await sendConfirmed(request, effects)
-      if (attempt.kind === 'done') return after(attempt.answer)
-      effects = attempt.effects
+    const run = async (): Promise<void> => {
+      const answer = await send(request)
+      if (next !== undefined) await send(next)
+      finish(answer)
     }
-    confirmAction({ vhost, ...effectsDialog, ...warning, steps: [{ name: action, request, effects, after }] })
+    if (warning === undefined) await run()
+    else confirmAction({ vhost, ...warning, steps: [{ name: action, run }] })
   }
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
@@ -130,7 +126,7 @@ function useProblems() {
 }
 
 /** The API's PUT also overwrites, so a form that adds an object checks the list at `path` for the name first. */
-export async function replaceWarning(noun: string, name: string, path: string): Promise<Warning | undefined> {
+export async function replaceWarning(noun: string, name: string, path: string): Promise<Question | undefined> {
   const existing = await callApi<readonly { readonly name: string }[]>(path, { query: { columns: 'name' } })
   if (!existing.some((one) => one.name === name)) return undefined
   const lost = noun === 'user' ? 'password and tags' : 'settings'

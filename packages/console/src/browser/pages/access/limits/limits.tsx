@@ -3,6 +3,7 @@
 import type { UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { submitChecked } from '../../../parts/confirmation.tsx'
 import { Meter } from '../../../parts/facts.tsx'
 import { useDraft } from '../../../parts/form/draft.ts'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
@@ -12,7 +13,7 @@ import type { Column } from '../../../parts/list/column.tsx'
 import { Table } from '../../../parts/list/table.tsx'
 import { Name, ObjectLink } from '../../../parts/name.tsx'
 import { Loading, LoadState, Notice } from '../../../parts/notice.tsx'
-import { apiPath, callApi, reasonOf } from '../../../state/api.ts'
+import { apiPath, reasonOf } from '../../../state/api.ts'
 import { vhosts } from '../../../state/cluster.ts'
 import { refreshAll, useLive } from '../../../state/live.ts'
 import { isAdministrator } from '../../../state/session.ts'
@@ -56,15 +57,19 @@ function Limit({ known, usage, path }: LimitProps): JSX.Element {
   const save = async (): Promise<void> => {
     const value = parseLimit(known, text ?? '')
     try {
-      if (text?.trim() === '') await callApi(path, { method: 'DELETE' })
-      else if (value === undefined)
+      const isCleared = text?.trim() === ''
+      if (!isCleared && value === undefined)
         throw new Error(
           known.isBytes === true ? 'Enter a size such as “64 MiB”, or a number of bytes.' : 'Enter a whole number.',
         )
-      else await callApi(path, { method: 'PUT', body: { value } })
-      setText(undefined)
+      const request = isCleared
+        ? ({ method: 'DELETE', path } as const)
+        : ({ method: 'PUT', path, body: { value } } as const)
       setError('')
-      refreshAll()
+      await submitChecked(request, { title: `Change the limit ${known.name}?`, button: 'Save limit' }, () => {
+        setText(undefined)
+        refreshAll()
+      })
     } catch (failure) {
       setError(reasonOf(failure))
     }
@@ -222,6 +227,7 @@ function LimitForm({ limits }: { readonly limits: readonly SetLimit[] }): JSX.El
     <Panel title="Set a limit">
       <Form
         action="Set limit"
+        effectsDialog={{ title: `Set a limit for ${kind} ${name}?`, button: 'Set limit' }}
         request={{ method: 'PUT', path: apiPath(`${kind}-limits`, name, chosen?.name ?? ''), body: { value } }}
         problem={value === undefined ? { field: 'value', text: `The maximum must be ${wanted}.` } : undefined}
       >

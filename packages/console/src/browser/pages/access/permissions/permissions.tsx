@@ -3,7 +3,7 @@
 import type { MatchedObjects, TopicPermission } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../../parts/confirmation.tsx'
 import { useDraft } from '../../../parts/form/draft.ts'
 import { ChoiceField, TextField } from '../../../parts/form/fields.tsx'
 import { Form, formHref, Panel } from '../../../parts/form/form.tsx'
@@ -80,9 +80,8 @@ export function PermissionTable({ permissions, end }: { permissions: readonly Pe
 function confirmClear({ user, vhost }: Permission): void {
   confirmAction({
     title: `Clear the permissions of ${user} in vhost ${vhost}?`,
-    lines: [`${user} will lose access to this vhost`],
     button: 'Clear',
-    steps: [deleteStep(user, apiPath('permissions', vhost, user))],
+    steps: [checkedDeleteStep(user, apiPath('permissions', vhost, user))],
   })
 }
 
@@ -104,9 +103,8 @@ export function TopicTable({ permissions, end }: { permissions: readonly TopicPe
           onClick={() =>
             confirmAction({
               title: `Clear the topic permissions of ${user} on ${exchange}?`,
-              lines: ['The user will be able to use any routing key on this exchange'],
               button: 'Clear topic permissions',
-              steps: [deleteStep(exchange, apiPath('topic-permissions', vhost, user, exchange))],
+              steps: [checkedDeleteStep(exchange, apiPath('topic-permissions', vhost, user, exchange))],
             })
           }
         >
@@ -158,6 +156,7 @@ export function PermissionForm({
       <Form
         action="Set permissions"
         request={{ method: 'PUT', path: apiPath('permissions', vhost, user), body: { configure, write, read } }}
+        effectsDialog={{ title: `Change the permissions of ${user}?`, vhost, button: 'Set permissions' }}
         ctl={ctlWords('set_permissions', [user, configure, write, read], { vhost })}
       >
         <VhostField vhost={vhost} onChange={setVhost} />
@@ -201,6 +200,7 @@ export function TopicForm({
       <Form
         action="Set topic permissions"
         request={{ method: 'PUT', path: apiPath('topic-permissions', vhost, user), body: { exchange, write, read } }}
+        effectsDialog={{ title: `Change the topic permissions of ${user}?`, vhost, button: 'Set topic permissions' }}
         ctl={ctlWords('set_topic_permissions', [user, exchange, write, read], { vhost })}
       >
         <VhostField vhost={vhost} onChange={setVhost} />

@@ -1,6 +1,6 @@
 /** Forms that change an existing queue: its name, type or arguments, its retry delays, and spreading by key. */
 
-import type { Policy, Queue } from '@warren/operations/types'
+import type { Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { ArgumentEditor } from '../../../parts/form/argument-editor.tsx'
@@ -9,7 +9,7 @@ import { CheckField, ChoiceField, TextField } from '../../../parts/form/fields.t
 import { Form, FormLink, openForm, Panel } from '../../../parts/form/form.tsx'
 import { Notice } from '../../../parts/notice.tsx'
 import { go } from '../../../state/address-bar.ts'
-import { apiPath, withQuery } from '../../../state/api.ts'
+import { apiPath } from '../../../state/api.ts'
 import { useLive } from '../../../state/live.ts'
 import { hashOf } from '../../../text/address.ts'
 import { counted } from '../../../text/amounts.ts'
@@ -23,10 +23,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
   const [before] = useState(() => draftOf(queue))
   const [draft, setDraft] = useState(before)
   const set = (part: Partial<Draft>): void => setDraft((last) => ({ ...last, ...part }))
-  const policies = usePolicies('policies', vhost)
-  const operatorPolicies = usePolicies('operator-policies', vhost)
-  const { body, ctl, problem, losses } = queueChange(queue, { before, draft, policies, operatorPolicies })
-  const confirmation = { title: `Change queue ${name}?`, vhost, lines: losses, typed: name, button: 'Save queue' }
+  const { body, ctl, problem } = queueChange(queue, { before, draft })
   return (
     <Panel title={`Edit ${name}`}>
       <Form
@@ -34,7 +31,7 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'change'), body }}
         ctl={ctl}
         problem={problem}
-        confirmation={() => (losses.length === 0 ? undefined : confirmation)}
+        effectsDialog={{ title: `Change queue ${name}?`, vhost, typed: name, button: 'Save queue' }}
         onDone={() => go(hashOf(['queues', vhost, draft.name]))}
       >
         <p class="quiet">The queue keeps its messages, bindings and consumers. Clients do not need to reconnect.</p>
@@ -70,16 +67,9 @@ export function ChangeForm({ queue, mayRename }: { readonly queue: Queue; readon
           value={draft.forgets}
           onChange={(forgets) => set({ forgets })}
         />
-        {losses.map((loss) => (
-          <Notice key={loss} tone="fair" title={`${loss}.`} />
-        ))}
       </Form>
     </Panel>
   )
-}
-
-function usePolicies(kind: 'policies' | 'operator-policies', vhost: string): readonly Policy[] {
-  return useLive<readonly Policy[]>(withQuery(apiPath(kind, vhost), { include_origin: 'true' }), false).value ?? []
 }
 
 function draftOf({ name, type = 'classic', arguments: table }: Queue): Draft {

@@ -1,0 +1,66 @@
+import { IDLE_STATISTICS } from '@warren/broker'
+import { fail } from '@warren/kernel'
+import { expect, test, vi } from 'vitest'
+import { definedNode, failure, queue, recordOf, succeeded } from '../../test-support/defined-node.ts'
+import { plainMessages, ScriptedQueue, stopClocks } from '../../test-support/scripted-messages.ts'
+import { purgeQueue } from '../queues/queue-removal.ts'
+import { checkEffects } from '../registry/check-effects.ts'
+import { runOnQueue } from '../registry/run-action.ts'
+import { moveMessages } from './move-messages.ts'
+
+const MOVE = { select: { kind: 'all' }, to: { kind: 'queue', name: 'target' }, isCopy: false, isDryRun: false }
+
+function setUp(count: number) {
+  const place = definedNode({ queues: [queue('source'), queue('target')] })
+  const clock = stopClocks()
+  const source = new ScriptedQueue(place.app, plainMessages(count))
+  const waitingRange = () => ({ first: source.indexes[0], last: source.indexes.at(-1), count: source.messages.size })
+  place.app.leaderQueue = () => ({ mover: source, waitingRange })
+  place.app.queueStatistics = async () => IDLE_STATISTICS
+  const record = recordOf(place, 'source')
+  const check = async (action, input, intent, queue = record) =>
+    succeeded(await checkEffects(place, action, { intent, input, queue }))
+  return { place, clock, source, record, check }
+}
+
+test('a scan that runs out of time gives an upper limit, and the move still spares later messages', async () => {
+  const { place, clock, source, record, check } = setUp(10)
+  source.onRead = () => {
+    clock.elapsedMs += 400
+  }
+  const { effects } = await check(moveMessages, MOVE, { kind: 'dryRun' })
+  expect(effects.messages).toMatchObject([{ fate: 'moved', count: 10, at_most: true }])
+
+  source.add({})
+  const { confirmed } = await check(moveMessages, MOVE, { kind: 'confirmed', confirmation: effects.confirmation })
+  succeeded(await runOnQueue({ ...place, confirmed }, moveMessages, record, MOVE))
+  await vi.waitFor(() => expect(place.app.jobs.list()[0].state).toBe('done'))
+  expect(source.indexes).toEqual([11])
+})
+
+test.each([
+  ['purge', purgeQueue, {}],
+  ['move', moveMessages, MOVE],
+])('a %s never reaches a leader of 0.7.0 without its confirmed range', async (_, action, input) => {
+  const { place, record, check } = setUp(3)
+  const asked = []
+  place.app.purgeQueue = vi.fn()
+  place.app.askPeer = async (_node, { kind }) => {
+    asked.push(kind)
+    return fail({ kind: 'unavailable', text: `unknown query '${kind}'` })
+  }
+  const remote = { ...record, leader: 'older' }
+  const { effects } = await check(action, input, { kind: 'dryRun' }, remote)
+  expect(effects.summary).toEqual([expect.stringContaining('runs an older version')])
+
+  const confirmed = { positionOf: () => '1.3.3' }
+  expect(await runOnQueue({ ...place, confirmed }, action, remote, input)).toMatchObject(failure('unavailable'))
+  expect(asked, 'the names that 0.7.0 knows').not.toContain('move')
+  expect(place.app.purgeQueue).not.toHaveBeenCalled()
+})
+
+test.each(['', '1.2', '1.x.3', '-1.2.3', '1.2.1e99'])('the position %j is refused', async (position) => {
+  const { place, record } = setUp(3)
+  const context = { ...place, confirmed: { positionOf: () => position } }
+  expect(await runOnQueue(context, moveMessages, record, MOVE)).toMatchObject(failure('invalid'))
+})
