@@ -17,6 +17,8 @@ interface CheckedStep {
   readonly request: ApiRequest
   /** The result of the dry run, if the caller already has it. */
   readonly effects?: Effects
+  /** Called when the request is sent, so that a header can have a value from the dialog. */
+  readonly headers?: () => Readonly<Record<string, string>>
   /** Receives the response. */
   readonly after?: (answer: unknown) => unknown
 }
@@ -58,7 +60,7 @@ export async function attempted(state: StepState): Promise<StepState> {
     if ('run' in step) await step.run()
     else if (effects === undefined) return state
     else {
-      const attempt = await sendConfirmed(step.request, effects)
+      const attempt = await sendConfirmed(step.request, effects, step.headers?.())
       if (attempt.kind === 'refused') return { step, status: 'changed', effects: attempt.effects }
       await step.after?.(attempt.answer)
     }

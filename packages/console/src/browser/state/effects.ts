@@ -18,8 +18,12 @@ export function dryRun({ method, path, body }: ApiRequest): Promise<Effects> {
 }
 
 /** Rejects with ApiError for any other failure. */
-export async function sendConfirmed({ method, path, body }: ApiRequest, { confirmation }: Effects): Promise<Attempt> {
-  const headers = { 'x-warren-confirmation': confirmation }
+export async function sendConfirmed(
+  { method, path, body }: ApiRequest,
+  { confirmation }: Effects,
+  ownHeaders: Readonly<Record<string, string>> = {},
+): Promise<Attempt> {
+  const headers = { ...ownHeaders, 'x-warren-confirmation': confirmation }
   try {
     return { kind: 'done', answer: await callApi(path.replace('api/', 'api/confirmed/'), { method, body, headers }) }
   } catch (error) {

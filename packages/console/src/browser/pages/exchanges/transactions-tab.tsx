@@ -9,7 +9,7 @@ import { Table } from '../../parts/list/table.tsx'
 import { Name } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
-import { apiPath, callApi } from '../../state/api.ts'
+import { apiPath } from '../../state/api.ts'
 import type { Live } from '../../state/live.ts'
 import { useLive } from '../../state/live.ts'
 import { counted, countText } from '../../text/amounts.ts'
@@ -17,8 +17,8 @@ import { counted, countText } from '../../text/amounts.ts'
 type Message = Extract<TransactionView, { state: 'pending' }>['items'][number]
 
 const DECISIONS = {
-  commit: ['Commit', 'will be routed. Commit only if the database has committed this transaction'],
-  rollback: ['Roll back', 'will be discarded, and a later commit will be refused'],
+  commit: ['Commit', 'The messages will be routed. Commit only if the database has committed this transaction.'],
+  rollback: ['Roll back', 'A later commit will be refused.'],
 } as const
 
 const MESSAGE_COLUMNS: readonly Column<Message>[] = [
@@ -90,17 +90,13 @@ function pathOf({ vhost, name }: ObjectName, id: string): string {
   return apiPath('exchanges', vhost, name, 'transactions', id)
 }
 
-function confirmDecision(
-  exchange: ObjectName,
-  { id, messages }: TransactionRow,
-  outcome: keyof typeof DECISIONS,
-): void {
+function confirmDecision(exchange: ObjectName, { id }: TransactionRow, outcome: keyof typeof DECISIONS): void {
   const [verb, consequence] = DECISIONS[outcome]
   confirmAction({
     title: `${verb} transaction ${id}?`,
     vhost: exchange.vhost,
-    lines: [`${counted(messages, 'message')} ${consequence}`],
+    lines: [consequence],
     button: `${verb} transaction`,
-    steps: [{ name: id, run: () => callApi(pathOf(exchange, id), { method: 'POST', body: { outcome } }) }],
+    steps: [{ name: id, request: { method: 'POST', path: pathOf(exchange, id), body: { outcome } } }],
   })
 }

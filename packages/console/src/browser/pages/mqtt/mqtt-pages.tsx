@@ -2,7 +2,7 @@
 import type { MqttRetainedRow, MqttSessionRow } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { Count } from '../../parts/amount.tsx'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import {
   type Column,
@@ -94,9 +94,9 @@ const RETAINED_COLUMNS: readonly Column<MqttRetainedRow>[] = [
     confirmAction({
       title: `Delete the retained message of ${name}?`,
       vhost,
-      lines: ['New subscribers will no longer receive it. Current subscribers will not be notified'],
+      lines: ['New subscribers will no longer receive it. Current subscribers will not be notified.'],
       button: 'Delete message',
-      steps: [deleteStep(name, apiPath('mqtt', 'retained', vhost, name))],
+      steps: [checkedDeleteStep(name, apiPath('mqtt', 'retained', vhost, name))],
     }),
   ),
 ]

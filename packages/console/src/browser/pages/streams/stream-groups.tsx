@@ -2,7 +2,7 @@
 import type { GroupLag, ObjectName } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, FormLink, openForm, Panel } from '../../parts/form/form.tsx'
@@ -13,7 +13,7 @@ import { LoadState } from '../../parts/notice.tsx'
 import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
-import { counted, countText } from '../../text/amounts.ts'
+import { countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { durationText } from '../../text/times.ts'
 
@@ -85,9 +85,9 @@ function deleteColumn({ vhost, name }: ObjectName, all: readonly GroupLag[]): Co
       confirmAction({
         title: `Delete group ${group}?`,
         vhost,
-        lines: [`${counted(rows.length, 'stored offset')} will be lost`, 'Its consumers will start like new ones'],
+        lines: ['Its stored offsets will be lost, and its consumers will start like new ones.'],
         button: `Delete group ${group}`,
-        steps: [deleteStep(group, apiPath('stream-groups', vhost, name, group))],
+        steps: [checkedDeleteStep(group, apiPath('stream-groups', vhost, name, group))],
       })
     return (
       <button type="button" class="small" onClick={confirm}>
@@ -102,19 +102,13 @@ function RewindForm({ of, groups }: { readonly of: ObjectName; readonly groups: 
   const [group, setGroup] = useState(groups[0] ?? '')
   const [position, setPosition] = useState('first')
   const path = apiPath('stream-groups', of.vhost, of.name, group, 'rewind')
-  const lines = ['Messages after that position are delivered again', 'Unprocessed messages before it are skipped']
   return (
     <Panel title="Rewind a consumer group">
       <Form
         action="Rewind"
         request={{ method: 'POST', path, body: { to: /^\d+$/.test(position) ? Number(position) : position } }}
         ctl={ctlWords('rewind_stream_group', [of.name, group, position], { vhost: of.vhost })}
-        confirmation={() => ({
-          title: `Rewind ${group} to ${position}?`,
-          vhost: of.vhost,
-          lines,
-          button: 'Rewind group',
-        })}
+        effectsDialog={{ title: `Rewind ${group} to ${position}?`, vhost: of.vhost, button: 'Rewind group' }}
       >
         <ChoiceField
           label="Group"

@@ -78,14 +78,13 @@ export function StreamReplicas({ value, error }: Live<Status>): JSX.Element {
 export function TruncateForm({ vhost, name }: ObjectName): JSX.Element {
   const [first, setFirst] = useState('')
   const body = /^\d+$/.test(first) ? { offset: Number(first) } : { time: first }
-  const lines = [`All messages before ${first} will be lost, also for consumers that have not read them`]
   return (
     <Panel title="Truncate the stream">
       <Form
         action="Truncate"
         request={{ method: 'POST', path: apiPath('queues', vhost, name, 'truncate'), body }}
         ctl={ctlWords('truncate_stream', [name], { vhost, ['offset' in body ? 'offset' : 'time']: first })}
-        confirmation={() => ({ title: `Truncate ${name}?`, vhost, lines, typed: name, button: `Truncate ${name}` })}
+        effectsDialog={{ title: `Truncate ${name}?`, vhost, typed: name, button: `Truncate ${name}` }}
       >
         <TextField
           label="Keep messages from"

@@ -3,7 +3,7 @@
 import type { ObjectName, Queue } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { confirmAction, deleteStep } from '../../parts/confirmation.tsx'
+import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Section, Stats } from '../../parts/facts.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { type ArgumentRow, argumentTable } from '../../parts/form/argument-values.ts'
@@ -29,7 +29,7 @@ import { apiPath } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { mayAccess, usePermissions } from '../../state/permissions.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, counted, countText } from '../../text/amounts.ts'
+import { bytesText, countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
 import { STREAM_ARGUMENTS } from '../policies/known-arguments.ts'
 import { StreamGroups } from './stream-groups.tsx'
@@ -102,7 +102,7 @@ export function SuperStreamPage({ vhost, name }: ObjectName): JSX.Element {
     value === undefined || !permissions.configure ? null : (
       <>
         <FormLink form="grow">Add partitions</FormLink>
-        <button type="button" class="danger" onClick={() => confirmDelete(value, sum('messages'))}>
+        <button type="button" class="danger" onClick={() => confirmDelete(value)}>
           Delete
         </button>
         <FormSlot form="grow" isAllowed={permissions.configure}>
@@ -138,16 +138,13 @@ export function SuperStreamPage({ vhost, name }: ObjectName): JSX.Element {
   )
 }
 
-function confirmDelete({ vhost, name, partitions }: SuperStream<Partition>, messages: number): void {
+function confirmDelete({ vhost, name }: SuperStream<Partition>): void {
   confirmAction({
     title: `Delete super stream ${name}?`,
     vhost,
-    lines: [
-      `${counted(partitions.length, 'partition')} with ${counted(messages, 'message')} and all stored offsets will be lost`,
-    ],
     typed: name,
     button: `Delete super stream ${name}`,
-    steps: [deleteStep(name, pathOf(vhost, name))],
+    steps: [checkedDeleteStep(name, pathOf(vhost, name))],
     onSuccess: () => go(hashOf(['streams'])),
   })
 }
