@@ -128,7 +128,12 @@ export class StandbyMember {
   }
 
   receive(kind: number, ...fields: Buffer[]): boolean {
-    return this.replicas.record(this.from, kind, ...placed(record(kind, u64(COPIED.uid), u32(this.epoch), ...fields)))
+    return this.replicas.record(
+      this.from,
+      kind,
+      ...placed(record(kind, u64(COPIED.uid), u32(this.epoch), ...fields)),
+      this.behindMs,
+    )
   }
 
   open(alive = ranges(), notes: Note[] = [], session = 1): boolean {
@@ -158,7 +163,7 @@ export class StandbyMember {
   /** Receives the mark of the next round. The first round is 1. */
   mark(fields: Partial<SentMark> = {}): void {
     this.#round += 1
-    const wallMs = this.time.wallMs() - this.behindMs
+    const wallMs = this.time.wallMs()
     this.replicas.marked(this.from, {
       ...NO_ROUND,
       id: this.#round,
@@ -186,7 +191,7 @@ export class StandbyMember {
   }
 
   #numbers(session: number): Buffer[] {
-    return [u64(10), u64(session), u64(this.time.wallMs() - this.behindMs)]
+    return [u64(10), u64(session), u64(this.time.wallMs())]
   }
 }
 

@@ -58,7 +58,7 @@ export interface GroupSettlement extends Pick<GroupProgress, 'position' | 'misse
 
 /**
  * From the coordinator of a commit, or from the client's node if the stream is the only part (SETTLE-5). `text` is a list of
- * `GroupSettlement`. Needs `atomic_group_commits`.
+ * `GroupSettlement`.
  */
 export type SettlementRequest = { readonly id: string; readonly attempt: number } & (
   | {

@@ -51,8 +51,8 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
     'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
   }),
-  ...onlyIn('unlike-nodes', 'packages/broker/src/queues/mirror/replica.ts', {
-    'keeps-the-offset-of-the-session': ['this.laneAheadMs ?? this.#sessionAheadMs', 'this.#sessionAheadMs', 'CLOCK-2'],
+  ...onlyIn('unlike-nodes', 'packages/broker/src/queues/directory/roles/mirror-registry.ts', {
+    'keeps-the-offset-of-the-session': ['if (replica !== undefined) replica.aheadMs = aheadMs', '', 'CLOCK-2'],
   }),
   ...onlyIn('unlike-nodes', 'packages/storage/src/streams/segmented-log.ts', {
     'never-reverses-a-chunk-time': ['lastTimeMs - timeMs > CLOCK_TOLERANCE_MS', 'false', 'CHUNKTIME-2'],

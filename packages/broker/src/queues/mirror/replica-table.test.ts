@@ -96,7 +96,7 @@ class Mirror {
   }
 
   receive(kind, ...fields) {
-    this.registry.record(A, kind, ...placed(record(kind, u64(UID), u32(this.epoch), ...fields)))
+    this.registry.record(A, kind, ...placed(record(kind, u64(UID), u32(this.epoch), ...fields)), this.behindMs)
   }
 
   open(session, notes = [], alive = ranges([1, 9])) {
@@ -112,13 +112,7 @@ class Mirror {
   }
 
   requeues(session, ...notes) {
-    this.receive(
-      wire.KIND_MIRROR_REQUEUES,
-      u64(10),
-      u64(session),
-      u64(this.time.wallMs() - this.behindMs),
-      ...noteList(notes),
-    )
+    this.receive(wire.KIND_MIRROR_REQUEUES, u64(10), u64(session), u64(this.time.wallMs()), ...noteList(notes))
   }
 
   /** The index is also the producer's sequence. */
@@ -233,16 +227,13 @@ test.each([
   [A, {}, 1],
   [C, {}, 0],
   [A, { queue: recordWith({ state: 'down' }, QUEUE) }, 0],
-])(
-  'a replica without a session asks a running leader that understands the request (SLEEP-3, case %#)',
-  (closed, state, count) => {
-    const mirror = Object.assign(synchronised(), state)
-    mirror.registry.closed(closed)
-    mirror.registry.tick()
+])('a replica without a session asks a running leader (SLEEP-3, case %#)', (closed, state, count) => {
+  const mirror = Object.assign(synchronised(), state)
+  mirror.registry.closed(closed)
+  mirror.registry.tick()
 
-    expect(mirror.sent()).toHaveLength(count)
-  },
-)
+  expect(mirror.sent()).toHaveLength(count)
+})
 
 test('the answers name their session, and a slice waits for the entries of earlier sessions (REPLICA-1)', () => {
   const mirror = synchronised()
@@ -340,7 +331,7 @@ describe('requeue notes ahead of a session (REQUEUES-3)', () => {
   })
 
   test.each([
-    [5, '1000'],
+    [0, '1000'],
     [500, '1500'],
   ])('convert their delays from a clock that is %i ms behind', (behindMs, untilMs) => {
     const mirror = Object.assign(synchronised(), { behindMs })

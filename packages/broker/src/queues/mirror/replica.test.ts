@@ -22,12 +22,13 @@ test('a replica logs the removal of a message that its leader lacks before it re
   expect(replica.size).toBe(1)
   const appendSettle = vi.spyOn(messageLog, 'appendSettle')
   const wallMs = cluster.time.wallMs()
-  replica.open(
-    'a' as NodeId,
-    replica.epoch,
-    { session: 9, wallMs, alive: IndexRuns.of([]), producersSince: 0, notes: [] },
+  replica.open('a' as NodeId, replica.epoch, {
+    session: 9,
     wallMs,
-  )
+    alive: IndexRuns.of([]),
+    producersSince: 0,
+    notes: [],
+  })
   expect(replica.size).toBe(0)
   expect(appendSettle).toHaveBeenCalledOnce()
 })
@@ -139,7 +140,8 @@ function scripted(record: object = {}) {
   /** Returns the indexes that the replica reports. */
   function open(alive: number[] = [], notes: Note[] = [], { epoch = 2, aheadMs = 0 } = {}): number[] {
     const opened = { session: 1, wallMs: WALL_MS, alive: IndexRuns.of(alive), producersSince: 1, notes }
-    return listed(replica.open(LEADER, epoch, opened, WALL_MS + aheadMs))
+    replica.aheadMs = aheadMs
+    return listed(replica.open(LEADER, epoch, opened))
   }
   /** Returns the record, which arrived at the leader at `WALL_MS`. */
   function receive(index: number, { isFill = false, isPersistent = true, sequence = 0 } = {}): Buffer {
@@ -352,19 +354,17 @@ test('a replica follows only a newer epoch, and reports damage only within a ses
   expect(after(() => replica.sessionEnded())).toEqual([4, undefined, 0])
 })
 
-test.each([
-  [19, 0],
-  [-19, 0],
-  [20, 20],
-  [-500.4, -500],
-])("a clock that is %d ms ahead of the leader's shifts arrival times and retry delays by %d ms", (aheadMs, shiftMs) => {
-  const { replica, log, open, receive } = scripted()
-  open([], [['returns 1', '1 9000 0']], { aheadMs })
-  replica.note(['returns 2', '1 9000 0'], 0)
-  receive(1)
-  expect(headArrival(log.recordBuffer, 0)).toBe(WALL_MS + shiftMs)
-  expect(replica.notes.all()).toEqual([1, 2].map((index) => [`returns ${index}`, `1 ${9000 + shiftMs} 0`]))
-})
+test.each([0, 20, -500])(
+  "a clock that is %d ms ahead of the leader's shifts arrival times and retry delays",
+  (aheadMs) => {
+    const { replica, log, open, receive } = scripted()
+    open([], [['returns 1', '1 9000 0']], { aheadMs })
+    replica.note(['returns 2', '1 9000 0'], 0)
+    receive(1)
+    expect(headArrival(log.recordBuffer, 0)).toBe(WALL_MS + aheadMs)
+    expect(replica.notes.all()).toEqual([1, 2].map((index) => [`returns ${index}`, `1 ${9000 + aheadMs} 0`]))
+  },
+)
 
 describe('producers (REPLICA-3)', () => {
   test('a publish that may be missing is unknown until the replica is synchronised', () => {

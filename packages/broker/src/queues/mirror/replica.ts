@@ -45,7 +45,7 @@ import { inMirrorTime, requeueNotesPerSlice } from '../records/notes/return-note
 import type { MirrorOpen, MirrorRequeues } from '../records/wire/mirror-codec.ts'
 import { DormantReplica } from './dormant-replica.ts'
 import { metaOf, recoveredFeed, releaseInSlices } from './recover-messages.ts'
-import { clockLeadMs, convertArrival } from './replica-parts/leader-time.ts'
+import { convertArrival } from './replica-parts/leader-time.ts'
 import { noteSynchronisation } from './replica-parts/log-position.ts'
 import { ReceivedRequeues } from './replica-parts/received-requeues.ts'
 import { ReplicaAcknowledgements } from './replica-parts/replica-acknowledgements.ts'
@@ -84,7 +84,7 @@ export class Replica implements TurnMember {
   isAlwaysDurable: boolean
   notes: QueueNotes
   /** How far this node's clock is ahead of the leader's, at the current record (CLOCK-2). */
-  laneAheadMs: number | undefined = undefined
+  aheadMs = 0
   readonly #isDurable: boolean
   readonly #host: ReplicaHost
   readonly #messages: ReplicaMessages
@@ -106,8 +106,6 @@ export class Replica implements TurnMember {
   #watermark: string | undefined = undefined
   #isInSync = false
   #lastIndex = 0
-  /** As `laneAheadMs`, at the start of the session. A leader of an older version sends no later readings. */
-  #sessionAheadMs = 0
   #isClosed = false
 
   constructor(record: QueueRecord, host: ReplicaHost) {
@@ -128,9 +126,6 @@ export class Replica implements TurnMember {
   }
   get leader(): NodeId | undefined {
     return this.#leader
-  }
-  get #aheadMs(): number {
-    return this.laneAheadMs ?? this.#sessionAheadMs
   }
   get size(): number {
     return this.#messages.size
@@ -275,15 +270,14 @@ export class Replica implements TurnMember {
   }
 
   /** Stores a slice of the requeue notes that precede a replication session. */
-  receiveRequeues(epoch: Epoch, { session, wallMs: leaderWallMs, notes }: MirrorRequeues, wallMs: number): void {
+  receiveRequeues(epoch: Epoch, { session, notes }: MirrorRequeues): void {
     if (this.#requeues?.precedes(epoch, session) !== true) {
       this.#logSettled() // The log's position must include the earlier epoch's settlements.
       if (epoch > this.#epoch) this.sessionEnded()
       this.#epoch = epoch
-      this.#sessionAheadMs = clockLeadMs(wallMs, leaderWallMs)
       this.#requeues = new ReceivedRequeues(this.notes, epoch, session)
     }
-    for (const note of notes) this.#requeues.receive(inMirrorTime(note, this.#aheadMs))
+    for (const note of notes) this.#requeues.receive(inMirrorTime(note, this.aheadMs))
   }
 
   /** REQUEUES-3. A later transfer or session, or a promotion, takes over the notes that remain. */
@@ -299,7 +293,7 @@ export class Replica implements TurnMember {
   }
 
   /** Starts a replication session. Drops the messages that the leader no longer has, and returns the remaining ones. */
-  open(leader: NodeId, epoch: Epoch, opened: MirrorOpen, wallMs: number): IndexRuns {
+  open(leader: NodeId, epoch: Epoch, opened: MirrorOpen): IndexRuns {
     assert(epoch >= this.#epoch, 'REPLICA-2: no session starts with a former leader')
     const { alive, notes } = opened
     this.session = opened.session
@@ -307,7 +301,6 @@ export class Replica implements TurnMember {
     this.#leader = leader
     this.#epoch = epoch
     if (this.#reused === undefined) this.#sourceEpoch = epoch
-    this.#sessionAheadMs = clockLeadMs(wallMs, opened.wallMs)
     if (this.#requeues?.precedes(epoch, opened.session) !== true) this.#requeues = undefined
 
     const stored = this.#messages.runs()
@@ -328,7 +321,7 @@ export class Replica implements TurnMember {
 
   /** Replaces the notes by the leader's, except for `commitNotes`, which change with the settlements (REPLICA-8). */
   #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
-    const leaderNotes = received.map((note) => inMirrorTime(note, this.#aheadMs))
+    const leaderNotes = received.map((note) => inMirrorTime(note, this.aheadMs))
     const storable = this.#withheldIds.withhold(leaderNotes, missing, this) // An id is stored only with its message.
     const skipped = new Set([NOTES.delivered, NOTES.partial, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
@@ -384,9 +377,9 @@ export class Replica implements TurnMember {
     }
 
     this.#withheldIds.supersede(key)
-    if (key.startsWith(NOTES.returns)) this.#requeues?.receive(inMirrorTime(note, this.#aheadMs))
+    if (key.startsWith(NOTES.returns)) this.#requeues?.receive(inMirrorTime(note, this.aheadMs))
     const wasOfProducer = this.#producers.apply(note)
-    if (!wasOfProducer) this.notes.set(...inMirrorTime(note, this.#aheadMs))
+    if (!wasOfProducer) this.notes.set(...inMirrorTime(note, this.aheadMs))
     if (isAcknowledged && isSyncedNote(note)) this.#syncAll()
   }
 
@@ -424,7 +417,7 @@ export class Replica implements TurnMember {
     const { recordBuffer, recordOffset } = messageLog
     source.copy(recordBuffer, recordOffset, start, end)
     published?.source.copy(recordBuffer, recordOffset + end - start, published.contentStart, published.contentEnd)
-    if (this.#aheadMs !== 0) convertArrival(recordBuffer, recordOffset, this.#aheadMs)
+    if (this.aheadMs !== 0) convertArrival(recordBuffer, recordOffset, this.aheadMs)
     if (isLogged) messageLog.setTarget(0, this.uid, this.#loggedEpoch, index)
     messageLog.endMessage()
     messageLog.countFor(this.uid, bytes)
@@ -446,7 +439,7 @@ export class Replica implements TurnMember {
   /** Hot. As `message`, for a standby replica, which logs every message and acknowledges none (STANDBYCOPY-1). */
   storeForStandby(index: LogIndex, aheadMs: number, source: Buffer, start: number, end: number): void {
     this.isAlwaysDurable = true
-    this.laneAheadMs = aheadMs
+    this.aheadMs = aheadMs
     this.message(index, true, source, start, end)
   }
 

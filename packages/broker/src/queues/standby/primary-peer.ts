@@ -15,10 +15,8 @@ import type { Turn } from '../../turn.ts'
 import type { MirrorLane } from '../mirror/mirrored-queue.ts'
 import type { Note } from '../records/notes/note-kinds.ts'
 import { KIND_MIRROR_WAKE, writeMirrorNumbers } from '../records/wire/mirror-codec.ts'
-import { clockLeadMs, type SentMark, writeMarkAnswer } from '../records/wire/standby-codec.ts'
+import { type SentMark, writeMarkAnswer } from '../records/wire/standby-codec.ts'
 
-/** The lowest of this many samples is taken as the difference of the clocks, because the others include a delay. */
-const CLOCK_SAMPLES = 16
 /** No queue has this uid, so `isStored` is true for it only while all applied metadata is stored. */
 const NO_QUEUE = 0 as QueueUid
 
@@ -40,14 +38,12 @@ interface WaitingMark {
 export class PrimaryPeer {
   readonly node: NodeId
   readonly lane: MirrorLane
-  /** The offset of `LaneClock` at the current record. Undefined for an older version, whose marks are sampled instead. */
-  laneAheadMs: number | undefined = undefined
-  #sampledAheadMs = 0
+  /** How far this node's clock is ahead of the peer's, at the current record. */
+  aheadMs = 0
   readonly #host: PrimaryPeerHost
   /** ANSWER-2. `appliedIndex` is that of this node's metadata when the latest record was discarded. */
   readonly #lacking = new Map<QueueUid, { appliedIndex: number; hasAsked: boolean }>()
   readonly #marks: WaitingMark[] = []
-  #clockSamples: number[] = []
   /** The requeue notes that precede a session. The peer sends those of one queue at a time. */
   #requeues: { readonly session: number; readonly notes: Map<string, string> } | undefined = undefined
 
@@ -55,20 +51,6 @@ export class PrimaryPeer {
     this.node = node
     this.lane = lane
     this.#host = host
-  }
-
-  /** How far this node's clock is ahead of the peer's. */
-  get aheadMs(): number {
-    return clockLeadMs(this.laneAheadMs ?? this.#sampledAheadMs)
-  }
-
-  get hasClockSample(): boolean {
-    return this.#clockSamples.length > 0
-  }
-
-  sampleClock(aheadMs: number): void {
-    this.#clockSamples = [...this.#clockSamples.slice(1 - CLOCK_SAMPLES), aheadMs]
-    this.#sampledAheadMs = Math.min(...this.#clockSamples)
   }
 
   /** Whether the metadata has the peer feed this node's replica of the queue. */

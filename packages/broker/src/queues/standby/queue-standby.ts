@@ -75,7 +75,7 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
     return this.replicas.isStandby || this.feeds.feedOf(peer) !== undefined || this.#client.awaits(peer, buffer, start)
   }
 
-  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs: number): boolean {
     const feed = this.feeds.feedOf(peer)
     const body = start + MIRROR_HEADER_BYTES
     const uid = readU64(buffer, start) as QueueUid // Unless it is a mark or its answer.

@@ -11,7 +11,7 @@
  * until their first session.
  */
 import { readU32, readU64 } from '@warren/codec'
-import { type Clock, type Epoch, type LogIndex, type NodeId, present, type QueueUid, WORK } from '@warren/kernel'
+import { type Epoch, type LogIndex, type NodeId, present, type QueueUid, WORK } from '@warren/kernel'
 import { isRestoreSource, isStandbyOf, isStream, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { readProducerNote } from '@warren/queue'
 import type { LogVerification, MessageLog } from '@warren/storage'
@@ -40,7 +40,7 @@ import {
   readMirrorSettle,
   writeMirrorRuns,
 } from '../records/wire/mirror-codec.ts'
-import type { SentMark } from '../records/wire/standby-codec.ts'
+import { clockLeadMs, type SentMark } from '../records/wire/standby-codec.ts'
 import { DeferredChanges, type DeferredChangesHost } from './deferred-changes.ts'
 import { PrimaryPeer, type PrimaryPeerHost } from './primary-peer.ts'
 import { QueueVerification, type QueueVerificationHost } from './queue-verification.ts'
@@ -55,7 +55,6 @@ const DORMANT_NOTES_MAX = 1024
 const SLEEP_COST = 512
 
 export interface StandbyReplicasOptions extends PrimaryPeerHost {
-  readonly clock: Clock
   /** With Infinity, no replica is ever dormant. */
   readonly dormantAfterMs: number
   readonly openLane: (node: NodeId) => MirrorLane | undefined
@@ -85,12 +84,12 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   /** Handles one record of a replication session. Returns false if the record must wait for the metadata. */
-  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
+  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8) as Epoch
     const body = start + MIRROR_HEADER_BYTES
     const peer = this.#peerOf(from)
-    peer.laneAheadMs = aheadMs
+    peer.aheadMs = clockLeadMs(aheadMs)
 
     if (kind === KIND_MIRROR_REQUEUES) {
       const { session, notes } = readMirrorRequeues(buffer, body + 8, end)
@@ -113,7 +112,6 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   marked(from: NodeId, mark: SentMark): void {
     const peer = this.#peerOf(from)
-    peer.sampleClock(this.#options.clock.wallMs() - mark.wallMs)
     peer.addMark(mark, this.isStandby)
     this.capacity.sample(this.deferred.withheldBytes)
 
@@ -230,7 +228,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   #open(peer: PrimaryPeer, uid: QueueUid, epoch: Epoch, opened: MirrorOpen): void {
-    const { metadata, clock, registry } = this.#options
+    const { metadata, registry } = this.#options
     const record = metadata.current.queueByUid(uid)
     const leaderNotes = peer.takeRequeues(opened.session)
     if (!peer.feeds(record) || record.epoch !== epoch || isStream(record)) {
@@ -246,7 +244,6 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     copy.epoch = epoch
     copy.idleTicks = 0
     peer.sessionOpened(uid)
-    if (!peer.hasClockSample) peer.sampleClock(clock.wallMs() - opened.wallMs)
 
     for (const [key, text] of opened.notes) leaderNotes.set(key, text)
     copy.watermark = leaderNotes.get(NOTES.delivered) // Only a planned switchover logs the watermark.

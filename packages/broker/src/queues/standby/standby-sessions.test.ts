@@ -239,26 +239,18 @@ describe('a mark', () => {
 })
 
 test.each([
-  [[249], 0],
-  [[250], 250],
-  [[-900], -900],
-  [[900, 500, 700], 500],
-  [[300, ...Array(40).fill(800)], 800],
-])(
-  'the difference of the clocks is the lowest recent sample, unless that is small (case %#)',
-  ([first, ...later], aheadMs) => {
-    const member = new StandbyMember()
-    member.behindMs = first
-    member.open()
-    for (const sample of later) {
-      member.behindMs = sample
-      member.mark()
-    }
-    member.messages(1)
+  [249, 0],
+  [250, 250],
+  [-900, -900],
+])("a lane's clock offset of %i ms at a message shifts its times by %i ms", (laneMs, aheadMs) => {
+  const member = new StandbyMember()
+  member.behindMs = 5_000
+  member.open()
+  member.behindMs = laneMs
+  member.messages(1)
 
-    expect(member.replica.aheadMs).toBe(aheadMs)
-  },
-)
+  expect(member.replica.aheadMs).toBe(aheadMs)
+})
 
 describe('dormancy (STANDBYCOPY-4)', () => {
   test('begins as soon as a replica is filled', () => {

@@ -86,7 +86,7 @@ function open(changes: RecordChanges = {}) {
     record.u64(uid)
     record.u32(epoch)
     writeBody(record)
-    const isTaken = registry.record(A, kind, record.buffer, 0, record.length)
+    const isTaken = registry.record(A, kind, record.buffer, 0, record.length, 0)
     turn.run()
     return isTaken
   }

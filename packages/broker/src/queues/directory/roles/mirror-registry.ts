@@ -392,7 +392,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   /** Handles one mirror record from a peer. Returns false if the record must wait for the metadata. */
-  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean {
+  record(from: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs: number): boolean {
     const uid = readU64(buffer, start) as QueueUid
     const epoch = readU32(buffer, start + 8) as Epoch
     const body = start + MIRROR_HEADER_BYTES
@@ -414,7 +414,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       return true
     }
     const replica = this.replicas.findOpen(uid)
-    if (replica !== undefined) replica.laneAheadMs = aheadMs
+    if (replica !== undefined) replica.aheadMs = aheadMs
     if (replica?.leader === from && replica.epoch === epoch) this.#toReplica(replica, kind, buffer, body, end)
     return true
   }
@@ -443,7 +443,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     buffer: Buffer,
     body: number,
     end: number,
-    aheadMs?: number,
+    aheadMs: number,
   ): boolean {
     const { current: metadata } = this.#options.metadata
     const record = metadata.queueByUid(uid)
@@ -463,11 +463,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const isWaking = this.replicas.findDormant(uid) !== undefined
     const replica = this.hold(record)
     if (epoch < replica.epoch) return true
-    replica.laneAheadMs = aheadMs
+    replica.aheadMs = aheadMs
     if (kind === KIND_MIRROR_REQUEUES) {
       const requeues = readMirrorRequeues(buffer, body + 8, end)
       this.turn.scheduler.charge(requeues.notes.length * WORK.note)
-      replica.receiveRequeues(epoch, requeues, this.#options.clock.wallMs())
+      replica.receiveRequeues(epoch, requeues)
       return true
     }
 
@@ -475,7 +475,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
-    const have = replica.open(from, epoch, opened, this.#options.clock.wallMs())
+    const have = replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, session)

@@ -184,7 +184,7 @@ export function writeMirrorOpen(
 
 export interface MirrorOpen {
   readonly session: number
-  /** The leader's clock, to which the arrival times of messages refer. */
+  /** The leader's clock. It is part of the record's layout, but a replica converts times by `LaneClock`. */
   readonly wallMs: number
   readonly alive: IndexRuns
   readonly producersSince: number

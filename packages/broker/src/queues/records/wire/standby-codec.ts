@@ -32,6 +32,7 @@ export const NO_ROUND: Mark = { round: 0, mayRelease: false, releasedRound: 0 }
 export interface SentMark extends Mark {
   readonly id: number
   readonly appliedIndex: number
+  /** Part of the record's layout. A standby member converts times by `LaneClock`. */
   readonly wallMs: number
 }
 

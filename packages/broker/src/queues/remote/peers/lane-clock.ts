@@ -15,12 +15,13 @@ const CHANGE_MS_MIN = 20
 const SAMPLE_MS = 100
 
 export class LaneClock {
-  /** How far this node's clock is ahead of the peer's. Undefined if the peer is an older version. */
-  aheadMs: number | undefined = undefined
+  /** How far this node's clock is ahead of the peer's. It is 0 until the session's first reading. */
+  aheadMs = 0
   readonly #clock: Clock
   readonly #turn: Turn
   readonly #time: TurnTime
   readonly #offset = new ClockOffset()
+  #isMeasured = false
   #sentRound = -1
   #sampledAtMs = 0
 
@@ -44,22 +45,24 @@ export class LaneClock {
   receive(buffer: Buffer, start: number): void {
     const peerWallMs = buffer.readDoubleBE(start)
     const wallMs = this.#clock.wallMs()
-    const isConfirmed = this.aheadMs !== undefined && Math.abs(wallMs - peerWallMs - this.aheadMs) < CHANGE_MS_MIN
+    const isConfirmed = this.#isMeasured && Math.abs(wallMs - peerWallMs - this.aheadMs) < CHANGE_MS_MIN
     if (isConfirmed && Math.abs(wallMs - this.#sampledAtMs) < SAMPLE_MS) return
 
     this.#sampledAtMs = wallMs
     const peerNowMs = buffer.readDoubleBE(start + 8)
     if (!Number.isFinite(peerWallMs) || !Number.isFinite(peerNowMs)) return
     this.#offset.sample(peerWallMs, peerNowMs, wallMs, this.#clock.nowMs())
+    this.#isMeasured = true
 
     const { aheadMs } = this.#offset
     if (Math.abs(aheadMs) < CHANGE_MS_MIN) this.aheadMs = 0
-    else if (Math.abs(aheadMs - (this.aheadMs ?? 0)) >= CHANGE_MS_MIN) this.aheadMs = Math.round(aheadMs)
+    else if (Math.abs(aheadMs - this.aheadMs) >= CHANGE_MS_MIN) this.aheadMs = Math.round(aheadMs)
   }
 
-  /** The next session may be with another version. */
+  /** Each session begins with a new reading in both directions. */
   closed(): void {
-    this.aheadMs = undefined
+    this.aheadMs = 0
+    this.#isMeasured = false
     this.#sentRound = -1
   }
 }

@@ -85,7 +85,7 @@ export interface MirrorRecords extends LocatesReplicated {
   /** The lane to the peer is writable again. */
   writable(peer: NodeId): void
   /** Returns false if the record must wait for the metadata. `aheadMs` is that of `LaneClock`. */
-  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs?: number): boolean
+  record(peer: NodeId, kind: number, buffer: Buffer, start: number, end: number, aheadMs: number): boolean
 }
 
 /** Handles the records between a primary node and a standby member. */
@@ -215,7 +215,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       const handler = standby.handlesSessionsOf(peer, buffer, start) ? standby : mirrors
       return handler.record(peer, kind, buffer, start, end, this.#clock.aheadMs)
     }
-    if (isStandbyKind(kind)) return standby.record(peer, kind, buffer, start, end)
+    if (isStandbyKind(kind)) return standby.record(peer, kind, buffer, start, end, this.#clock.aheadMs)
     if (kind === KIND_PRODUCE) return this.#takeProduced(buffer, start, end)
     if (kind === KIND_PRODUCED) {
       this.#options.resendBuffers.produced(buffer, start, end)
