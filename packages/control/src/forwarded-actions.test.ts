@@ -62,6 +62,13 @@ const RELEASED_QUERIES: readonly { readonly kind: string; readonly [field: strin
     to,
     isLimited: false,
   })),
+  {
+    kind: 'moveFirstMatching',
+    uid: 7,
+    ...ORDER,
+    select: { kind: 'first', count: 1, filter: FILTER },
+    isLimited: false,
+  },
 ]
 
 let node: FakeNode
