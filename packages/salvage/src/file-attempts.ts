@@ -14,6 +14,7 @@ import { type Contents, type LocalCopy, MAY_UNDO_DELETION } from './copies/saved
 import { limitedTo, unpublishedCount } from './files/file-copy.ts'
 import type { SalvageFileFacts } from './files/salvage-file-facts.ts'
 import type { SalvageEntry, SalvageStore } from './files/salvage-store.ts'
+import { horizonOfFile } from './formats/unrecorded-clears.ts'
 import { isTargetDeleted, TARGET_DELETED } from './history/deleted-target.ts'
 import { stricterLimit } from './history/drop-limits.ts'
 import { declareAgain } from './history/lost-declaration.ts'
@@ -93,7 +94,8 @@ export class FileAttempts {
     const queue = typeof target === 'string' ? undefined : target
     const obstacle = typeof target === 'string' && !declares ? target : ''
     const entry = { title, facts: limitedTo(facts, share) }
-    const horizonMs = queue === undefined ? NO_HORIZON : (await askClearedHorizon(this.#options, queue))?.horizonMs
+    const times = queue === undefined ? undefined : await askClearedHorizon(this.#options, queue)
+    const horizonMs = queue === undefined ? NO_HORIZON : times && horizonOfFile(facts, times.horizonMs)
     const preview = await previewFile({ ...this.#options, entry, queue, obstacle, planned, horizonMs, isForced })
     return { ...preview, declares }
   }
@@ -155,10 +157,11 @@ export class FileAttempts {
     const times = await askClearedHorizon(this.#options, queue, this.#aheadMs.get(queue.leader))
     if (times === undefined) return { kind: 'waiting', reason: NO_ANSWER }
 
-    const { horizonMs, aheadMs } = times
+    const { aheadMs } = times
     if (aheadMs !== undefined) this.#aheadMs.set(queue.leader, aheadMs)
     const leaderClock = aheadMs === undefined ? undefined : { node: queue.leader, aheadMs }
-    return this.#republish(tracked, this.#isForced(tracked) ? NO_HORIZON : horizonMs, leaderClock)
+    const horizonMs = this.#isForced(tracked) ? NO_HORIZON : horizonOfFile(facts, times.horizonMs)
+    return this.#republish(tracked, horizonMs, leaderClock)
   }
 
   /** Whether republishing could undo the deletion of a compaction key or a retained topic. */

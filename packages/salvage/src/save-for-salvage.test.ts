@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { type Lineage, MessageRef, NO_TTL, type NodeId, type QueueUid, SILENT_LOG } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { type Metadata, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { MessageLog, type RecoveredQueue } from '@warren/storage'
 import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
@@ -70,13 +70,12 @@ test.each([
 })
 
 /** Starts a node with one message of a lost queue, which has these changes on the winning side. */
-async function saveOneMessage(changes: object, isPrefix = false) {
+async function saveOneMessage(changes: object, isPrefix = false, history = lost(true)) {
   const disk = new MemoryDisk()
   const { log: before } = await openLog(disk)
   writeMessage(before, Buffer.alloc(40, 1), [[MADE, 2 ** 32]])
   before.appendNote(MADE, 1, 2 ** 32, 'key', 'text')
   await before.close()
-  const history = lost(true)
   await rememberHistory(disk, { self: SELF, lineage: 4, incarnation: 1, partedOf: () => [], metadata: history })
   const { log, recovered } = await openLog(disk)
   const found = { ...history.queues()[0], quorum: [], ...changes }
@@ -103,6 +102,15 @@ test.each([{ vhost: 'other' }, { name: 'other' }])(
     expect(await saveOneMessage(other)).toMatchObject({ remaining: 0, notes: ['partial'], files })
   },
 )
+
+test('a file of retained messages records that their history lacked the cleared topics', async () => {
+  const queues = [{ ...lost(true).queues()[0], name: MQTT_RETAINED_QUEUE }]
+  const history = { ...lost(true), featureFlags: new Set(), queues: () => queues }
+
+  const { files } = await saveOneMessage({ vhost: 'other' }, false, history)
+
+  expect(files).toMatchObject([{ lacksClearedTopics: true }])
+})
 
 test('messages and notes stay in a queue that the winning side has renamed', async () => {
   const renamed = { name: 'other', former: { names: [] } }

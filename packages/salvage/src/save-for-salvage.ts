@@ -314,6 +314,7 @@ function factsOf(
     lost: end,
     declaration: lost?.declaration,
     hadTarget: lost?.declaration && salvageTarget(metadata, lost) !== undefined,
+    lacksClearedTopics: lost?.lacksClearedTopics,
     promotion,
     promotions: history.promotions,
     enqueuedParts: promotion === 'oldSite' ? enqueuedPartsOf(queue) : undefined,

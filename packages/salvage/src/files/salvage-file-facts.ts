@@ -48,6 +48,8 @@ export interface SalvageFileFacts {
   readonly declaration?: Declaration | undefined
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined
+  /** As in `LostQueue`. */
+  readonly lacksClearedTopics?: true | undefined
   /** Set if the history was lost to a forced promotion. */
   readonly promotion?: PromotionRole | undefined
   /** The promotions of the lost history. */

@@ -14,6 +14,7 @@ import {
   primaryCopies,
   type QueueRecord,
 } from '@warren/model'
+import { lacksClearedTopics } from '../formats/unrecorded-clears.ts'
 import { type DropLimits, dropLimitsOf, withSummedLengths } from './drop-limits.ts'
 import { type Declaration, declarationOf } from './lost-declaration.ts'
 import { parseObject } from './parse-object.ts'
@@ -80,6 +81,8 @@ export interface LostQueue extends QueueIdentity, Pick<QueueRecord, 'leader' | '
   readonly sharedEpoch?: number | undefined
   /** Only for a durable queue. Older versions omit it. */
   readonly declaration?: Declaration | undefined
+  /** The queue has retained MQTT messages from a time in which no cleared topics were recorded. */
+  readonly lacksClearedTopics?: true | undefined
 }
 
 export interface PartedMirror {
@@ -129,7 +132,8 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     const isOutdated = (leaving.wasReplaced && staysComplete(record, self)) || undefined
     const fork = { isOutdated, sharedEpoch: sharedEpochOf(record, leaving) }
     const replicas = { leader, epoch, epochs, extraRanges, syncSet, parted, mayHaveMore }
-    queues.push({ ...identity, ...replicas, ...fork, limits, declaration })
+    const retained = { lacksClearedTopics: metadata && lacksClearedTopics(metadata, record) }
+    queues.push({ ...identity, ...replicas, ...fork, ...retained, limits, declaration })
   }
   // A ram node that was not running has no metadata left.
   const isComplete = metadata?.member(self) !== undefined

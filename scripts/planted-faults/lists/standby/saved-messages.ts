@@ -12,6 +12,10 @@ const DELETIONS_TEST = 'packages/sim/src/sites/saved-deletions.test.ts'
 const SPACE_TEST = 'packages/sim/src/sites/saved-without-space.test.ts'
 
 export const SAVED_MESSAGE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('saved', `${SALVAGE}/formats/unrecorded-clears.ts`, `${SALVAGE}/formats/unrecorded-clears.test.ts`, {
+    'an-old-file-restores-a-cleared-topic': ['isOldFile || ', '', 'DECISION-5'],
+    'an-old-history-restores-a-cleared-topic': ['!metadata.featureFlags.has(FLAG)', 'false', 'DECISION-5'],
+  }),
   ...faultsIn('saved', `${SALVAGE}/history/promotion-plan.ts`, PLAN_TEST, {
     'skips-the-first-lost-message': ['promotedIndex + 1', 'promotedIndex + 2', 'PLAN-4'],
     'trusts-the-index-of-a-later-leader': ['promotedEpoch <= sharedEpoch', 'true', 'PLAN-5'],
