@@ -104,7 +104,6 @@ export class StandbyMember {
         metadata: { current: this.metadata, isStored: () => this.isMetadataStored },
         messageLog: this.messageLog,
         turn: this.turn,
-        clock: this.time,
         dormantAfterMs,
         openLane: () => this.lane,
         registry: () => ({ hold: awake, replicas }),

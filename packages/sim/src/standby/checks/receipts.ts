@@ -30,9 +30,9 @@ export class Receipts {
     const { deferred } = replicas
 
     const record = replicas.record.bind(replicas)
-    replicas.record = (from, kind, buffer, start, end) => {
+    replicas.record = (from, kind, buffer, start, end, aheadMs) => {
       const liveBefore = log.liveMessages
-      const isHandled = record(from, kind, buffer, start, end)
+      const isHandled = record(from, kind, buffer, start, end, aheadMs)
       if (log.liveMessages > liveBefore)
         this.#stored(host, readU64(buffer, start) as QueueUid, buffer.toString('latin1', start, end))
       return isHandled
