@@ -148,6 +148,9 @@ export class FakeApp implements AppControl {
   /** The open connections by their sources of work. */
   readonly byWork = new Map()
   readonly clients: AppControl['clients'] = {
+    extension: () => {
+      throw new Error('the fake has no extensions')
+    },
     connectionsByWork: () => this.byWork,
     eachConnection: () => this.connections,
     eachChannel: () => this.channels,

@@ -131,7 +131,8 @@ export const inOther = (item: object) => ({ ...item, vhost: 'other' })
 
 /** Gives the node an MQTT service with these operations. */
 export function serveMqtt({ app }: FakePlace, operations: object): void {
-  Object.assign(app, { servingBroker: { extension: () => ({ operations }) } })
+  const broker = { extension: () => ({ operations }) }
+  Object.assign(app, { servingBroker: broker, clients: { ...app.clients, ...broker } })
 }
 
 export const connectionFacts = (serial: number, name: string, owner: string, vhost = '/') => ({

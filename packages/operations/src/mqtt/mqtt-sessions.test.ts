@@ -26,6 +26,12 @@ function withSessions({ connected = [], stored = [], ended = [] }, place = defin
 const list = async (context, search = {}) =>
   succeeded(await runAction(context, listMqttSessions, { vhosts: ['/'], ...search }))
 
+test('a node that serves no clients lists the persistent sessions', async () => {
+  const place = withSessions({ stored: [persistent('a')] })
+  Object.assign(place.app, { servingBroker: undefined })
+  expect(await list(place)).toMatchObject({ rows: [{ name: 'a' }], total: 1 })
+})
+
 test('a connected persistent session is listed and counted once, with its node', async () => {
   const place = withSessions({ stored: [persistent('a'), persistent('b')], connected: [session('c')] })
   withSessions({ connected: [persistent('b')] }, addPeer(place))

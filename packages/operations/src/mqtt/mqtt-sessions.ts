@@ -50,10 +50,10 @@ export const mqttSessionsOnNode = defineAction({
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   run({ app, node }, { vhosts, search }) {
-    const mqtt = app.servingBroker?.extension(MqttService).operations
+    const mqtt = app.clients.extension(MqttService).operations
     const sessions = new SessionSearch(vhosts, search, false)
-    sessions.add(mqtt?.connected(sessions.selects), node.name)
-    if (search.includesEnded === true) sessions.add(mqtt?.ended(sessions.selects), null)
+    sessions.add(mqtt.connected(sessions.selects), node.name)
+    if (search.includesEnded === true) sessions.add(mqtt.ended(sessions.selects), null)
     return ok(sessions.found())
   },
 })
@@ -72,7 +72,8 @@ export const listMqttSessions = defineAction({
     const search = owner === undefined ? given : { ...given, limit: undefined }
     const { answers, warnings } = await runOnAllNodes(context, mqttSessionsOnNode, { vhosts, search })
     const stored = new SessionSearch(vhosts, search, true)
-    stored.add(app.servingBroker?.extension(MqttService).operations.persistent(stored.selects), null)
+    // A node that is drained or paused serves no clients, but still knows the sessions.
+    stored.add(app.clients.extension(MqttService).operations.persistent(stored.selects), null)
     const parts = [stored.found(), ...answers.map(({ value }) => value)]
     const byKey = new Map<string, MqttSessionRow>()
     for (const row of parts.flatMap(({ rows }) => rows))
@@ -194,8 +195,8 @@ class SessionSearch {
     }
   }
 
-  add(sessions: Iterable<MqttSessionFacts> | undefined, node: string | null): void {
-    for (const session of sessions ?? []) {
+  add(sessions: Iterable<MqttSessionFacts>, node: string | null): void {
+    for (const session of sessions) {
       if (this.#rows.push(mqttSessionRow(session, node)) < 2 * this.#limit) continue
       this.#rows = this.found().rows.slice()
       this.#last = this.#rows.at(-1)

@@ -152,6 +152,7 @@ export type ForceRefusal =
 /** The clients of this node. */
 export type ClientControl = Pick<
   Broker,
+  | 'extension'
   | 'eachConnection'
   | 'eachChannel'
   | 'connectionsByWork'
