@@ -166,4 +166,56 @@ describe.runIf(chromiumPath() !== undefined)('at 1366 pixels', () => {
       await page.locator('.legend li', { hasText: 'nacked' }).waitFor()
     }
   })
+
+  test('the list of dead-lettered messages fits into 1,280 pixels, and a phone shows all permissions', async () => {
+    const { page } = tour
+    const { api } = tour.console
+    const parked = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'payments.authorisation.parked' }
+    await tour.declare('payments.authorisation.requested', { ...parked, 'x-message-ttl': 0 })
+    await tour.declare('payments.authorisation.parked')
+    onTestFinished(async () => {
+      for (const name of ['requested', 'parked']) await api('DELETE', `queues/%2F/payments.authorisation.${name}`)
+    })
+    const properties = { content_type: 'application/json', message_id: '7f9c24e8-3b12-4fef-91e0-56a2d8c1f0aa' }
+    const payload = JSON.stringify({ customer: 'customer-0042', reference: 'x'.repeat(80) })
+    const messages = [{ routing_key: 'payments.authorisation.requested', payload, properties }]
+    await api('POST', 'exchanges/%2F/amq.default/messages', { messages })
+    await tour.holds('payments.authorisation.parked', [payload])
+
+    await page.setViewportSize({ width: 1280, height: 720 })
+    await tour.open(['queues', '/', 'payments.authorisation.parked'], 'tab=messages')
+    const body = page.locator('.glimpse')
+    await body.waitFor()
+    expect(await page.locator('.scroll').evaluate((list) => list.scrollWidth - list.clientWidth)).toBe(0)
+    expect((await body.boundingBox()).width).toBeGreaterThan(150)
+
+    await page.setViewportSize({ width: 360, height: 720 })
+    await tour.open(['users', 'guest'])
+    await page.getByText('Configure: all').first().waitFor()
+    expect(await page.locator('.scroll').evaluate((list) => list.scrollWidth - list.clientWidth)).toBe(0)
+  })
+
+  test('a publish says that a queue has dropped the message, and a refusal ends the earlier result', async () => {
+    const { page, form } = tour
+    await tour.declare('none', { 'x-max-length': 0 })
+    await tour.declare('one', { 'x-max-length': 1, 'x-overflow': 'reject-publish' })
+    onTestFinished(async () => {
+      for (const name of ['none', 'one']) await tour.console.api('DELETE', `queues/%2F/${name}`)
+    })
+    const button = form.getByRole('button', { name: 'Publish message' })
+    await tour.open(['queues', '/', 'none'], 'form=publish')
+    await form.getByText('drops the message').waitFor()
+    await button.click()
+    await form.getByText('not every queue keeps it').waitFor()
+
+    await tour.open(['queues', '/', 'one'], 'form=publish')
+    await form.getByText('accepts the message').waitFor()
+    await button.click()
+    await form.getByText('Published.').waitFor()
+    await button.click()
+    await form.getByRole('alert').waitFor()
+    expect(await form.getByText('Published').count()).toBe(0)
+    await page.goto('about:blank')
+    expect(tour.complaints.splice(0)).toEqual([expect.stringContaining('400')])
+  })
 })

@@ -1,19 +1,19 @@
 /** Tells every user, on every page, that the quorum or a node is missing. */
 import type { Availability } from '@warren/operations/types'
 import type { JSX } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { Name } from '../parts/name.tsx'
 import { Notice } from '../parts/notice.tsx'
 import { availability } from '../state/cluster.ts'
-import { useLive } from '../state/live.ts'
+import { AVAILABILITY_PATH, useLive } from '../state/live.ts'
 
 /** Behind a load balancer, a node of version 0.7.0 may get the request, and it lacks the route. */
 const UNREPORTED: Availability = { has_quorum: true, missing_nodes: [] }
 
 /** Also loads `availability`. Render it with a new key for each page, so that it does so even if refreshing is off. */
 export function AvailabilityNotice(): JSX.Element | null {
-  const { value, error } = useLive<Availability>('api/availability')
-  useEffect(() => {
+  const { value, error } = useLive<Availability>(AVAILABILITY_PATH)
+  useLayoutEffect(() => {
     availability.value = value ?? availability.peek() ?? (error?.status === 404 ? UNREPORTED : undefined)
   }, [value, error])
 

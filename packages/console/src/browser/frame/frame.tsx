@@ -13,7 +13,7 @@ import { address } from '../state/address-bar.ts'
 import { ApiError, apiPath, callApi, withQuery } from '../state/api.ts'
 import { alarms, clusterColour, clusterHue, clusterName, isColour, nodes, vhosts } from '../state/cluster.ts'
 import { lastResponse, useLive } from '../state/live.ts'
-import { useVhostPermissions } from '../state/permissions.ts'
+import { lacksEveryVhost, useVhostPermissions } from '../state/permissions.ts'
 import { isMonitor, signOut, user } from '../state/session.ts'
 import { REFRESHES, refresh, THEMES, theme, zone } from '../state/settings.ts'
 import { hashOf } from '../text/address.ts'
@@ -120,7 +120,7 @@ function Alarms(): JSX.Element {
           Queues and connections are those of the primary site. Publish, get and move messages there.
         </Notice>
       ) : null}
-      {hasNoVhost.value ? (
+      {lacksEveryVhost() ? (
         <Notice tone="fair" title="You have no access to any virtual host.">
           Ask an administrator for permissions.
         </Notice>
@@ -172,7 +172,6 @@ function BlockingAlarms({ alarms: blocking }: { readonly alarms: readonly Alarm[
   )
 }
 
-const hasNoVhost = signal(false)
 const isStandby = signal(false)
 
 /** Checked once, after the vhosts have loaded. */
@@ -206,7 +205,6 @@ function useClusterState(): void {
   useEffect(() => {
     if (loadedPermissions === undefined) return
     if (vhosts.value.length === 0 && loadedPermissions.some(({ vhost }) => vhost === '/')) void checkProxy()
-    hasNoVhost.value = !loadedPermissions.some((permissions) => permissions.has_access)
     vhosts.value = loadedPermissions.map(({ vhost }) => vhost)
   }, [loadedPermissions])
   useEffect(() => {

@@ -16,6 +16,8 @@ export interface Live<Value> {
 }
 
 const NOTHING = { value: undefined, path: '', error: undefined } as const
+/** The path that tells whether other responses are complete. A cached answer could be older than they are. */
+export const AVAILABILITY_PATH = 'api/availability'
 const changes = signal(0)
 /** When the last response arrived, and whether the node has stopped responding. */
 export const lastResponse = signal<{ readonly atMs: number; readonly isLost: boolean }>({
@@ -116,7 +118,8 @@ class Watch<Value> {
     const isChanged = this.#observedChanges !== changes.peek()
     this.#observedChanges = changes.peek()
     const seconds = Math.floor(Number(refresh.peek())) - 1
-    return isChanged || this.#needsSecondSample || !(seconds > 0) ? {} : { 'cache-control': `max-age=${seconds}` }
+    const mustBeFresh = isChanged || this.#needsSecondSample || this.#path === AVAILABILITY_PATH
+    return mustBeFresh || !(seconds > 0) ? {} : { 'cache-control': `max-age=${seconds}` }
   }
 
   #rest(tookMs: number): void {

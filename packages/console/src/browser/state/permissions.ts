@@ -55,6 +55,11 @@ export function usableVhosts(access?: Access): readonly string[] {
   return usable?.map(({ vhost }) => vhost) ?? vhosts.value
 }
 
+/** False while loading. */
+export function lacksEveryVhost(): boolean {
+  return vhostPermissions.value?.every((permissions) => !permissions.has_access) === true
+}
+
 /** Undefined while loading. A user without the monitoring tag is not told whether further vhosts exist. */
 export function mayLackVhosts(): boolean | undefined {
   if (!isMonitor.value) return true

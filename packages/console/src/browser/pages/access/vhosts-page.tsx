@@ -18,7 +18,7 @@ import { go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { type Permission, rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
-import { isAdministrator } from '../../state/session.ts'
+import { isAdministrator, isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText } from '../../text/amounts.ts'
 import { ctlWords } from '../../text/shell.ts'
@@ -82,7 +82,7 @@ export function VhostsPage(): JSX.Element {
   return (
     <>
       <ListPage<Vhost>
-        dependsOn={['nodes']}
+        dependsOn={isMonitor.value ? ['nodes'] : ['nodes', 'vhosts']}
         noun="vhost"
         title="Virtual hosts"
         path="api/vhosts"

@@ -109,7 +109,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     advice: 'Nothing is federated. Correct the name, or add the upstream in the policy’s vhost.',
   }),
   publishes_nacked: ({ nacked, meaning, remedy }) => ({
-    title: `nacks publishes: ${countText(nacked)} or more`,
+    title: `publishes are being nacked (at least ${countText(nacked)} so far)`,
     advice: `${String(meaning)} ${String(remedy)}`,
   }),
   stuck: ({ messages_unacknowledged: unacked, holders }) => ({

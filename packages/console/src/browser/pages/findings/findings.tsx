@@ -289,7 +289,7 @@ export function QueueDiagnosis({ queue }: { readonly queue: Queue }): JSX.Elemen
   if (findings === undefined) return null
   // “Healthy” would contradict a warning above it.
   const hasProblem =
-    availability.value?.has_quorum === false ||
+    availability.value?.has_quorum !== true ||
     findings.some(({ severity, muted }) => severity !== 'info' && muted !== true)
   return (
     <section aria-label="Diagnosis">

@@ -25,6 +25,7 @@ import { address } from '../../state/address-bar.ts'
 import { withQuery } from '../../state/api.ts'
 import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
+import { lacksEveryVhost } from '../../state/permissions.ts'
 import { isMonitor } from '../../state/session.ts'
 import { hashOf } from '../../text/address.ts'
 import { countText, rateText } from '../../text/amounts.ts'
@@ -69,7 +70,7 @@ export function OverviewPage(): JSX.Element {
         </div>
       </header>
       <Attention />
-      <Numbers overview={overview} />
+      {lacksEveryVhost() && !isMonitor.value ? null : <Numbers overview={overview} />}
       <GapNote dependsOn={isMonitor.value ? ['nodes'] : ['nodes', 'vhosts', 'users']} />
       <div class="charts">
         <Chart title="Queued messages" series={lengthSeries(overview.queue_totals)} text={countText} />

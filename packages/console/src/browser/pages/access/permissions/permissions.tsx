@@ -41,19 +41,44 @@ function endColumn(end: End): Column<Pick<Permission, End>> {
   }
 }
 
+const ACCESSES = [
+  ['configure', 'Configure'],
+  ['write', 'Write'],
+  ['read', 'Read'],
+] as const
+
+/** Replaces the three columns where they do not fit. */
+function PatternLines({ permission }: { readonly permission: Permission }): JSX.Element {
+  return (
+    <>
+      {ACCESSES.map(([id, title]) => (
+        <small key={id} class="quiet in-vhost">
+          {title}: {patternText(permission[id])}
+        </small>
+      ))}
+    </>
+  )
+}
+
 export function PermissionTable({ permissions, end }: { permissions: readonly Permission[]; end: End }): JSX.Element {
   if (permissions.length === 0) return <p class="quiet">None.</p>
+  const head: Column<Permission> = endColumn(end)
   const pattern = (id: 'configure' | 'write' | 'read', title: string): Column<Permission> => ({
     id,
     title,
-    isMain: true,
     cell: (permission) => patternText(permission[id]),
   })
   const columns: readonly Column<Permission>[] = [
-    endColumn(end),
-    pattern('configure', 'Configure'),
-    pattern('write', 'Write'),
-    pattern('read', 'Read'),
+    {
+      ...head,
+      cell: (permission) => (
+        <>
+          {head.cell(permission)}
+          <PatternLines permission={permission} />
+        </>
+      ),
+    },
+    ...ACCESSES.map(([id, title]) => pattern(id, title)),
     {
       id: 'clear',
       title: '',
