@@ -137,7 +137,7 @@ const COMMANDS = {
   'changes a data directory without any node, so no action can run it': 'detach_copy',
   'declared by an action, but also runs while the application is starting': 'promote_standby',
   [ONLY_PRINTING]: 'cluster route',
-  'the name under which the ctl of 0.7.0 sends the dry run of change_queue': 'check_queue_change',
+  'declared by an action, but refuses a request without any change': 'change_queue',
   'a choice among the actions of @warren/migration, by its first argument': 'migrate',
   "no command: ctl's own question to a node whose application may be stopped": 'formation_state',
 }

@@ -8,6 +8,10 @@ import { invalidOption, refused, usage } from './failures.ts'
 const PREFIX = 'checked:'
 
 export function withoutPrefix(request: ControlRequest): ControlRequest {
+  // The ctl of 0.7.0 sends `change_queue --dry-run` under this name.
+  if (request.command === 'check_queue_change') {
+    return { ...request, command: 'change_queue', options: { ...request.options, 'dry-run': true } }
+  }
   return request.command.startsWith(PREFIX) ? { ...request, command: request.command.slice(PREFIX.length) } : request
 }
 

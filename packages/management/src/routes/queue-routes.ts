@@ -304,7 +304,9 @@ async function deleteAsUser(call: Call): Promise<Reply> {
   const isBoundToEmpty = mustBeEmpty(queue, await confirm(call, deleteQueue, asked))
   const request = { queue: queue.name, ...asked, ifEmpty: asked.ifEmpty || isBoundToEmpty }
   try {
-    await requestAsUser(call, {}, (channel, done) => channel.deleteQueue(request, done))
+    // As in RabbitMQ, a session refuses a conditional deletion of a quorum queue.
+    if (isBoundToEmpty && queue.settings.type === 'quorum') await perform(call, deleteQueue, asked)
+    else await requestAsUser(call, {}, (channel, done) => channel.deleteQueue(request, done))
   } catch (error) {
     // If a message has arrived since the check, the response has the new effects.
     if (isBoundToEmpty) await confirm(call, deleteQueue, asked)

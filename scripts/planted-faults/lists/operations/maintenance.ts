@@ -53,8 +53,8 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('permissions/maintenance', 'packages/operations/src/replicas/rebalance.ts', ALL_ROUTES, {
     'lets-any-user-repair': [
-      "default(false), ...QUEUE_PATTERNS }),\n  permission: { tag: 'administrator' }",
-      "default(false), ...QUEUE_PATTERNS }),\n  permission: { tag: 'management' }",
+      "default(false), ...QUEUE_PATTERNS }),\n  destroys: false,\n  permission: { tag: 'administrator' }",
+      "default(false), ...QUEUE_PATTERNS }),\n  destroys: false,\n  permission: { tag: 'management' }",
     ],
   }),
 ]

@@ -80,14 +80,14 @@ export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
     'restores-from-any-queue': ["queue: 'read',\n    resources", 'resources'],
     'restores-to-any-queue': ['toPublishTo(originOf(name))', '[]'],
     'reads-any-schedule': [
-      "browseMessages.input,\n  permission: { tag: 'management', exchange: 'read' }",
-      "browseMessages.input,\n  permission: { tag: 'management' }",
+      "browseMessages.input,\n  destroys: false,\n  permission: { tag: 'management', exchange: 'read' }",
+      "browseMessages.input,\n  destroys: false,\n  permission: { tag: 'management' }",
     ],
   }),
   ...faultsIn('permissions/http', 'packages/operations/src/messages/transactions.ts', ALL_ROUTES, {
     'opens-any-transaction': [
-      "SHOW_INPUT,\n  permission: { tag: 'management', exchange: 'read' }",
-      "SHOW_INPUT,\n  permission: { tag: 'management' }",
+      "SHOW_INPUT,\n  destroys: false,\n  permission: { tag: 'management', exchange: 'read' }",
+      "SHOW_INPUT,\n  destroys: false,\n  permission: { tag: 'management' }",
     ],
     'decides-any-transaction': [", exchange: 'write'", ''],
   }),

@@ -66,6 +66,13 @@ test('a queue that was confirmed as empty is not deleted once it has messages', 
   expect((await api.confirmed(refusal.json.effects, 'DELETE', '/queues/%2F/fills')).status).toBe(204)
 })
 
+test('a quorum queue that was confirmed as empty is deleted', async () => {
+  await api.must('PUT', '/queues/%2F/idle', { durable: true, arguments: { 'x-queue-type': 'quorum' } })
+  const effects = await api.dryRun('DELETE', '/queues/%2F/idle')
+
+  expect((await api.confirmed(effects, 'DELETE', '/queues/%2F/idle')).status).toBe(204)
+})
+
 test('the deletion of a shovel from an exchange counts the messages that wait for it', async () => {
   const channel = await openChannel()
   await channel.assertQueue('full', { maxLength: 0, overflow: 'reject-publish' })

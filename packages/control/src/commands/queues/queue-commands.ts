@@ -18,15 +18,8 @@ import { actionCommand, queueOrNotFound, warningsReply } from '../../adapter/act
 import { type AppContext, CommandRefusal, type ControlCommandTable, DONE, done } from '../../adapter/command.ts'
 import { badArgument, notClusterNode, queueRefusal, refused, wrongState } from '../../adapter/failures.ts'
 
-const CHANGE = actionCommand(changeQueue, { input: withChange })
-
 export const QUEUE_COMMANDS: ControlCommandTable = {
-  change_queue: CHANGE,
-  // The name under which the ctl of 0.7.0 sends `change_queue --dry-run`.
-  check_queue_change: {
-    ...CHANGE,
-    run: (context: AppContext) => CHANGE.run({ ...context, intent: { kind: 'dryRun' } }),
-  },
+  change_queue: actionCommand(changeQueue, { input: withChange }),
   delete_queue: actionCommand(deleteQueue, {
     reply: (count) => done({ ready_messages: count }),
     refused: (error) => queueRefusal(actionErrorText(error)),
