@@ -146,6 +146,8 @@ export interface Config
   readonly tracing: TracingConfig | undefined
   /** Settings that were ignored or adjusted, one sentence each, for the log. */
   readonly warnings: readonly string[]
+  /** The defaults that changed in this release and affect this configuration, for `--check`. They are not warnings. */
+  readonly notices: readonly string[]
   readonly vhostDefaults: VhostDefaults
   /** The enabled plugins include `rabbitmq_event_exchange`. */
   readonly hasEventExchange: boolean
@@ -297,7 +299,9 @@ export function dataDirectoryOf(values: SettingValues, ownHost: string): string 
 }
 
 /** The TLS ports, and the listeners and settings of the protocol plugins. */
-function portsOf(values: SettingValues, dependencies: Dependencies, tls: TlsDependencies) {
+function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDependencies) {
+  const notices: string[] = []
+  const tls = { ...given, notices }
   const { plugins, pluginsFile, pluginRefusals, tlsPort, httpsPort } = dependencies
   const pluginListeners = pluginListenersOf(values, tls)
   const hasPluginListener = pluginListeners.some(({ usesClientTls }) => usesClientTls)
@@ -310,6 +314,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, tls: TlsDepe
     amqpSocket: socketOptionsOf('amqp', values),
     protocols: protocolsOf(values),
     certificateClientId: certificateClientIdOf(values),
+    notices,
   }
 }
 

@@ -16,7 +16,12 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'warren-https-'))
   port = await freePort()
   const settings = { port, ip: '127.0.0.1', certfile: file('node.pem'), keyfile: file('node-key.pem') }
-  const lines = Object.entries({ ...settings, cacertfile: file('ca.pem'), verify: 'verify_peer' })
+  const lines = Object.entries({
+    ...settings,
+    cacertfile: file('ca.pem'),
+    verify: 'verify_peer',
+    fail_if_no_peer_cert: false,
+  })
   writeFileSync(join(folder, 'node.conf'), lines.map(([key, value]) => `management.ssl.${key} = ${value}\n`).join(''))
   cluster = await startCluster(1, { joined: false, flags: ['--config', join(folder, 'node.conf')] })
 })

@@ -24,6 +24,7 @@ beforeAll(async () => {
     ...files('amqp_client.ssl_options'),
     ...files('amqp10_client.ssl_options').slice(1),
     'ssl_options.verify = verify_peer',
+    'ssl_options.fail_if_no_peer_cert = false',
     'ssl_options.versions.1 = tlsv1.2',
     'ssl_cert_login_from = common_name',
     'auth_mechanisms.1 = EXTERNAL',

@@ -21,7 +21,11 @@ beforeAll(async () => {
   const lines = [
     ...[`listeners.ssl.default = 127.0.0.1:${port}`, `ssl_options.certfile = ${authority.file('server')}`],
     ...[`ssl_options.keyfile = ${authority.file('server-key')}`, `ssl_options.cacertfile = ${authority.file('ca')}`],
-    ...['ssl_options.verify = verify_peer', 'ssl_cert_login_from = common_name'],
+    ...[
+      'ssl_options.verify = verify_peer',
+      'ssl_options.fail_if_no_peer_cert = false',
+      'ssl_cert_login_from = common_name',
+    ],
     ...['auth_mechanisms.1 = EXTERNAL', 'auth_mechanisms.2 = PLAIN'],
   ]
   writeFileSync(join(authority.folder, 'node.conf'), lines.join('\n'))

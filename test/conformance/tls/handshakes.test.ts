@@ -35,7 +35,7 @@ beforeAll(async () => {
   ]
   const lines = [
     ...[`listeners.ssl.default = 127.0.0.1:${ports.amqps}`, ...options('ssl_options')],
-    ...['ssl_options.verify = verify_peer', 'ssl_options.fail_if_no_peer_cert = true', 'ssl_options.depth = 0'],
+    ...['ssl_options.verify = verify_peer', 'ssl_options.depth = 0'],
     ...['ssl_options.versions.1 = tlsv1.2', 'ssl_options.versions.2 = tlsv1.3'],
     ...[`management.ssl.port = ${ports.https}`, 'management.ssl.ip = 127.0.0.1', ...options('management.ssl')],
     ...[`prometheus.ssl.port = ${ports.metrics}`, 'prometheus.ssl.ip = 127.0.0.1', ...options('prometheus.ssl')],

@@ -160,10 +160,10 @@ function ruleSettings(named: (option: string) => Named) {
       defaultText: '`verify_none`',
       text: 'With verify_peer, clients are asked for a certificate, which must be issued by a trusted CA.',
     }),
-    NeedsCertificate: single({
+    NeedsCertificate: optional({
       ...named('fail_if_no_peer_cert'),
       type: BOOLEAN,
-      default: false,
+      defaultText: '`true`',
       text: 'With verify_peer: whether a client without a certificate is refused.',
     }),
     Depth: single({
@@ -237,30 +237,50 @@ export interface TlsDependencies {
   readonly absolute: (file: string) => string
   /** Reads the file that `key` names, or adds a warning. Only listeners need it. */
   readonly readText?: (key: string, file: string | undefined) => string | undefined
+  /** See `Config.notices`. Only listeners need it. */
+  readonly notices?: string[]
   readonly problems: string[]
   readonly warnings: string[]
 }
 
-/** The TLS configuration of an enabled listener. Reports a problem and returns undefined if it has no certificate. */
+/** Whether the group names a certificate or a private key. */
+export function hasIdentity<Group extends TlsGroup>(name: Group, given: TlsValues<Group>): boolean {
+  const group: TlsGroup = name
+  const values = given as TlsValues<TlsGroup> // Only the fields of this group are read.
+  const fields = ['CertFile', 'KeyFile', 'Certificates', 'Key'] as const
+  return fields.some((field) => values[`${group}${field}`] !== undefined)
+}
+
+/**
+ * The TLS configuration of an enabled listener. Reports a problem and returns undefined if it has no certificate.
+ * `owner` is the group that supplies the certificate and its key, and `asked` is the key that enabled the listener.
+ */
 export function tlsOf<Group extends TlsGroup>(
   name: Group,
   given: TlsValues<Group>,
   dependencies: TlsDependencies,
+  { owner = name, asked = GROUPS[name].asked }: { readonly owner?: TlsGroup; readonly asked?: string | undefined } = {},
 ): TlsConfig | undefined {
   const group: TlsGroup = name
-  const values = given as TlsValues<TlsGroup> // Only the fields of this group are read.
-  const { absolute, problems } = dependencies
-  const { key, asked } = GROUPS[group]
-  const [inlineCertificates, inlineKey] = [values[`${group}Certificates`], values[`${group}Key`]]
+  const values = given as TlsValues<TlsGroup> // Only the fields of this group and of the owner are read.
+  const { absolute, problems, notices } = dependencies
+  const { key } = GROUPS[group]
+  const [inlineCertificates, inlineKey] = [values[`${owner}Certificates`], values[`${owner}Key`]]
   const path = (file: string | undefined): string | undefined => (file === undefined ? undefined : absolute(file))
-  const certFile = inlineCertificates ? `${key}.cert` : path(values[`${group}CertFile`])
-  const keyFile = inlineKey ? `${key}.key` : path(values[`${group}KeyFile`] ?? values[`${group}CertFile`])
-  const caCertFile = values[`${group}CaCertFile`]
+  const certFile = inlineCertificates ? `${GROUPS[owner].key}.cert` : path(values[`${owner}CertFile`])
+  const keyFile = inlineKey ? `${GROUPS[owner].key}.key` : path(values[`${owner}KeyFile`] ?? values[`${owner}CertFile`])
   if (certFile === undefined || keyFile === undefined) {
     problems.push(`${asked} needs ${key}.certfile, and ${key}.keyfile unless the key is in the same file`)
     return undefined
   }
   const asksCertificate = values[`${group}Verify`] === 'verifyPeer'
+  // The owner's CA file may complete the chain of the certificate, but never decides which clients are trusted.
+  const caCertFile = values[`${group}CaCertFile`] ?? (asksCertificate ? undefined : values[`${owner}CaCertFile`])
+  const needsCertificate = values[`${group}NeedsCertificate`]
+  if (asksCertificate && needsCertificate === undefined)
+    notices?.push(
+      `${key}.verify = verify_peer refuses clients without a certificate. To accept them, set ${key}.fail_if_no_peer_cert = false`,
+    )
   if (asksCertificate && caCertFile === undefined && group !== 'https' && group !== 'metricsTls') {
     // A certificate can authenticate a user, so trusting the system's CAs would admit any holder of a public
     // certificate.
@@ -272,10 +292,10 @@ export function tlsOf<Group extends TlsGroup>(
     keyFile,
     inlineCertificates,
     inlineKey,
-    password: values[`${group}Password`],
+    password: values[`${owner}Password`],
     caCertFile: path(caCertFile),
     asksCertificate,
-    needsCertificate: asksCertificate && values[`${group}NeedsCertificate`],
+    needsCertificate: asksCertificate && (needsCertificate ?? true),
     depth: values[`${group}Depth`],
     ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
     ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies, dhParameters !== undefined),

@@ -4,7 +4,7 @@ import { type Address, HOST, LISTENER } from '../values/address.ts'
 import { duration } from '../values/amount.ts'
 import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT } from '../values/setting-type.ts'
-import { type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from './tls-options.ts'
+import { hasIdentity, type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from './tls-options.ts'
 
 /** RabbitMQ's default port. */
 const HTTPS_PORT = 15_671
@@ -34,7 +34,7 @@ export const TLS_PORT_SETTINGS = {
     key: 'management.ssl.port',
     type: PORT,
     defaultText: 'no TLS listener',
-    text: 'The HTTPS port of the HTTP API, usually 15671. `management.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `management.tcp.port` is also set.',
+    text: 'The HTTPS port of the HTTP API, usually 15671. `management.ssl.certfile` and the other options work like those of `ssl_options`, whose certificate is the default. The plain HTTP port is then opened only if `management.tcp.port` is also set.',
   }),
   httpsHost: optional({
     key: 'management.ssl.ip',
@@ -53,7 +53,7 @@ export const TLS_PORT_SETTINGS = {
     key: 'prometheus.ssl.port',
     type: PORT,
     defaultText: 'no TLS listener',
-    text: 'The HTTPS port of the Prometheus endpoint, usually 15691. `prometheus.ssl.certfile` and the other options work like those of `ssl_options`. The plain HTTP port is then opened only if `prometheus.tcp.port` is also set.',
+    text: 'The HTTPS port of the Prometheus endpoint, usually 15691. `prometheus.ssl.certfile` and the other options work like those of `ssl_options`, whose certificate is the default. The plain HTTP port is then opened only if `prometheus.tcp.port` is also set.',
   }),
   metricsTlsHost: optional({
     key: 'prometheus.ssl.ip',
@@ -74,6 +74,8 @@ export interface TlsPorts {
 
 export type TlsPort = Address & { readonly tls: TlsConfig }
 
+type HttpGroup = 'https' | 'metricsTls'
+
 interface OptionalAddress {
   readonly host?: string | undefined
   readonly port?: number | undefined
@@ -91,32 +93,41 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
   const named = [...(values.tlsListeners?.values() ?? [])]
   const isAsked = values.tlsListeners === undefined && clients !== undefined
   const tlsListeners = isAsked ? [{ host: values.amqpHost, port: clients }] : named
+  const hasClientListener = tlsListeners.length > 0 || dependencies.hasPluginListener
+  const clientTls = hasClientListener ? tlsOf('clientTls', values, dependencies) : undefined
+  const inherits = (group: HttpGroup): boolean => !hasIdentity(group, values) && hasIdentity('clientTls', values)
+  const port = (group: HttpGroup, address: OptionalAddress, asked?: string): TlsPort | undefined => {
+    if (address.port === undefined) return undefined
+    const tls = tlsOf(group, values, dependencies, { owner: inherits(group) ? 'clientTls' : group, asked })
+    return tls && Object.freeze({ host: address.host, port: address.port, tls })
+  }
+  const https =
+    values.httpsPort !== undefined
+      ? port('https', { host: values.httpsHost, port: values.httpsPort })
+      : values.isHttpsOnly
+        ? port(
+            'https',
+            { host: values.httpHost, port: plainPort(values.httpPort) ?? HTTPS_PORT },
+            'management.listener.ssl',
+          )
+        : port('https', { host: values.httpHost, port: dependencies.fromVariables.http })
+  const metricsTls = port('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort })
+  const isInherited = (https !== undefined && inherits('https')) || (metricsTls !== undefined && inherits('metricsTls'))
   if (
     values.tlsListeners === undefined &&
-    !isAsked &&
-    !dependencies.hasPluginListener &&
+    !hasClientListener &&
+    !isInherited &&
     values.clientTlsCertFile !== undefined
   ) {
     dependencies.warnings.push(
       'ssl_options are set, but there is no TLS listener: listeners.ssl.default = 5671 opens one',
     )
   }
-  const port = (group: 'https' | 'metricsTls', address: OptionalAddress): TlsPort | undefined => {
-    if (address.port === undefined) return undefined
-    const tls = tlsOf(group, values, dependencies)
-    return tls && Object.freeze({ host: address.host, port: address.port, tls })
-  }
-  const old = values.isHttpsOnly
-    ? { host: values.httpHost, port: plainPort(values.httpPort) ?? HTTPS_PORT }
-    : { host: values.httpHost, port: dependencies.fromVariables.http }
   return {
-    clientTls:
-      tlsListeners.length === 0 && !dependencies.hasPluginListener
-        ? undefined
-        : tlsOf('clientTls', values, dependencies),
+    clientTls,
     tlsListeners: Object.freeze(tlsListeners.map((address) => Object.freeze(address))),
-    https: port('https', values.httpsPort === undefined ? old : { host: values.httpsHost, port: values.httpsPort }),
-    metricsTls: port('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort }),
+    https,
+    metricsTls,
   }
 }
 

@@ -95,7 +95,10 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   [/ALERT_(?:BAD_|UNSUPPORTED_)?CERTIFICATE/, 'the client rejected the server certificate'],
   [/UNSUPPORTED_PROTOCOL|VERSION_TOO_LOW|ALERT_PROTOCOL_VERSION/, 'no TLS version in common'],
   [/NO_SHARED_CIPHER|NO_SUITABLE|ALERT_HANDSHAKE_FAILURE/, 'no cipher suite in common'],
-  [/DID_NOT_RETURN_A_CERTIFICATE/, 'the client sent no certificate, but fail_if_no_peer_cert is set'],
+  [
+    /DID_NOT_RETURN_A_CERTIFICATE/,
+    'the client sent no certificate, which verify_peer requires unless fail_if_no_peer_cert = false',
+  ],
   [/HANDSHAKE_TIMEOUT/, 'the handshake timed out'],
   [/ECONNRESET|EPIPE/, 'the client aborted the handshake; it may not trust the server certificate or its host name'],
 ]

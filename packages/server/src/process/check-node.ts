@@ -73,6 +73,7 @@ export async function checkNode(
   if (config.formation === undefined && config.formationRefusal !== undefined)
     warn(`a node without data will not start: ${config.formationRefusal}`)
   output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
+  for (const notice of config.notices) output.log(`Changed default: ${notice}`)
   const checkImport = async (): Promise<void> =>
     output.log(await checkDefinitions(config, request, log, service.definitions))
   for (const step of [...fileSteps(config, log), checkImport]) {

@@ -1,0 +1,69 @@
+import { describe, expect, test } from 'vitest'
+import { config, MAIN, problems } from '../../test-support/config-fixture.ts'
+
+const verifying = (group) => `${group}.certfile = /a\n${group}.cacertfile = /ca\n${group}.verify = verify_peer`
+const webSocketTls = ({ pluginListeners }) => pluginListeners.find(({ webSocket }) => webSocket?.tls).webSocket.tls
+
+describe.each([
+  ['ssl_options', 'listeners.ssl.1', ({ clientTls }) => clientTls],
+  ['ssl_options', 'mqtt.listeners.ssl.1', ({ clientTls }) => clientTls],
+  ['ssl_options', 'stomp.listeners.ssl.1', ({ clientTls }) => clientTls],
+  ['ssl_options', 'stream.listeners.ssl.1', ({ clientTls }) => clientTls],
+  ['management.ssl', 'management.ssl.port', ({ https }) => https.tls],
+  ['prometheus.ssl', 'prometheus.ssl.port', ({ metricsTls }) => metricsTls.tls],
+  ['web_mqtt.ssl', 'web_mqtt.ssl.port', webSocketTls],
+  ['web_stomp.ssl', 'web_stomp.ssl.port', webSocketTls],
+  ['web_amqp.ssl', 'web_amqp.ssl.port', webSocketTls],
+])('%s.verify = verify_peer with %s', (group, port, tlsOf) => {
+  const lines = `${port} = 4000\n${verifying(group)}`
+
+  test('requires a client certificate, and has a notice', () => {
+    const given = config(lines)
+    expect(tlsOf(given).needsCertificate).toBe(true)
+    expect(given.notices).toContainEqual(expect.stringContaining(`set ${group}.fail_if_no_peer_cert = false`))
+  })
+
+  test.each([true, false])('follows fail_if_no_peer_cert = %s, without a notice', (needsCertificate) => {
+    const given = config(`${lines}\n${group}.fail_if_no_peer_cert = ${needsCertificate}`)
+    expect(tlsOf(given)).toMatchObject({ asksCertificate: true, needsCertificate })
+    expect(given.notices.join()).not.toContain('verify_peer')
+  })
+})
+
+test.each([
+  ['{verify, verify_peer}', true],
+  ['{verify, verify_peer}, {fail_if_no_peer_cert, false}', false],
+  ['{verify, verify_none}', false],
+])('%s in advanced.config requires a client certificate: %s', (options, needsCertificate) => {
+  const advanced = `[{rabbit, [{ssl_options, [{certfile, "/a"}, {cacertfile, "/ca"}, ${options}]}]}].`
+  const files = { [MAIN]: 'listeners.ssl.1 = 5671', '/etc/rabbitmq/advanced.config': advanced }
+  expect(config({ files }).clientTls.needsCertificate).toBe(needsCertificate)
+})
+
+describe.each([
+  ['management.ssl.port = 4000', 'management.ssl', 'https'],
+  ['management.listener.ssl = true', 'management.ssl', 'https'],
+  ['prometheus.ssl.port = 4000', 'prometheus.ssl', 'metricsTls'],
+])('%s', (line, group, field) => {
+  const shared = `${line}\n${verifying('ssl_options')}\nssl_options.keyfile = /key\nssl_options.password = secret`
+
+  test('inherits the certificate of ssl_options, but does not ask for client certificates', () => {
+    const given = config(shared)
+    const identity = { certFile: '/a', keyFile: '/key', password: 'secret' }
+    expect(given[field].tls).toMatchObject({ ...identity, asksCertificate: false, needsCertificate: false })
+    expect(given.warnings).toEqual([])
+  })
+
+  test('does not trust the client CAs of ssl_options', () => {
+    expect(config(`${shared}\n${group}.verify = verify_peer`)[field].tls.caCertFile).toBeUndefined()
+  })
+
+  test('inherits nothing if it has its own certificate', () => {
+    const { tls } = config(`${shared}\n${group}.certfile = /own`)[field]
+    expect(tls).toMatchObject({ certFile: '/own', keyFile: '/own', password: undefined, caCertFile: undefined })
+  })
+
+  test('is named in the error if there is no certificate', () => {
+    expect(problems(line)).toEqual([expect.stringContaining(`${line.split(' ')[0]} needs ${group}.certfile`)])
+  })
+})
