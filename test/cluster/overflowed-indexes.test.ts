@@ -96,13 +96,13 @@ function logsOf(nodes: readonly LocalNode[]): string {
 }
 
 /** A consumer on a mirror's node is served from that mirror's copy. */
-async function expectAllConfirmed(node: LocalNode): Promise<void> {
+async function expectAllConfirmed(node: LocalNode, ignored = /^probe$/): Promise<void> {
   const channel = await channelTo(node)
   const { messageCount } = await channel.checkQueue('orders')
   const received: string[] = []
   await channel.consume('orders', (message) => received.push(String(message?.content).trim()))
   await expect.poll(() => received.length, WAIT).toBe(messageCount)
-  expect(received.filter((text) => text !== 'probe')).toEqual(['ageing', 'confirmed before', ...ORDERS])
+  expect(received.filter((text) => !ignored.test(text))).toEqual(['ageing', 'confirmed before', ...ORDERS])
   await channel.close()
 }
 
@@ -115,7 +115,8 @@ test('an upgraded cluster reuses no index, and reserves the used ranges', {
   await startAll(current)
   await confirmOrders(others[0])
   await awaitInSync(first)
-  await expectAllConfirmed(first)
+  // After a full stop the former leader may continue, and then keeps the messages that it had not confirmed.
+  await expectAllConfirmed(first, /^(?:probe|unconfirmed \d+)$/)
 
   await expect.poll(() => logsOf(current), WAIT).toContain('queue reserved more message indexes')
   await first.mustCtl('move_queue', 'orders', first.name)

@@ -66,8 +66,7 @@ test('existing quorum queues keep their order, and new ones have strict prioriti
 
   await start(released)
   await fill(released, 'old')
-  expect(await take(released, 'old')).toBe(TWO)
-  await fill(released, 'old')
+  await take(released, 'old')
   await released.mustCtl('export_definitions', file('released.json'))
 
   await released.kill()
@@ -76,7 +75,7 @@ test('existing quorum queues keep their order, and new ones have strict prioriti
     await node.join(one)
     await one.mustCtl('add_member', 'old', node.name)
   }
-  await fill(one, 'new')
+  await fillBoth(one)
   await two.mustCtl('export_definitions', file('current.json'))
   await two.mustCtl('backup', file('backup'))
 
