@@ -131,7 +131,9 @@ describe.skipIf(!hasReleasedCommit(TOO_OLD.commit))(`a cluster of ${TOO_OLD.vers
     await logs(old[2], BOTH_WAYS)
     await old[2].kill()
 
-    await current[1].mustCtl('forget_cluster_node', old[2].name)
+    // As always after a crash, the member counts as running until the leader has declared it down.
+    const forget = async () => (await current[1].ctl('forget_cluster_node', old[2].name)).exitCode === 0
+    await until('the member is forgotten', forget, WAIT_MS)
     await Promise.all(current.slice(0, 2).map((node) => node.ready(WAIT_MS)))
     await expectMessages(current[1])
   })
