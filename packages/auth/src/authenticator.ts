@@ -60,6 +60,15 @@ export class Authenticator {
     return this.#loopbackUsers.has(user) && !isLoopback(peerHost)
   }
 
+  /** Turns the successful login of a loopback user into a refusal if it came through a proxy. */
+  refuseIfProxied<User extends { readonly name: string }>(
+    login: Result<User, LoginError>,
+    isProxied: boolean,
+  ): Result<User, LoginError> {
+    if (!isProxied || !login.ok || !this.#loopbackUsers.has(login.value.name)) return login
+    return fail({ kind: 'loopbackOnly', user: login.value.name })
+  }
+
   #isVerified(record: UserRecord, password: string): boolean {
     if (record.passwordHash === '') return false
     const key = `${record.name.length}:${record.name}${password}`

@@ -29,3 +29,4 @@ export {
   UNRESTRICTED,
   whenSettled,
 } from './principal.ts'
+export { isProxied } from './proxy-headers.ts'

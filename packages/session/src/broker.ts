@@ -232,9 +232,15 @@ export class Broker {
   }
 
   /** Authenticates an HTTP request. `done` may be called at once; it is delayed for an address with many failed logins. */
-  login(credentials: Credentials, peerHost: string, done: (login: Result<Principal, LoginError>) => void): void {
+  login(
+    credentials: Credentials,
+    peerHost: string,
+    done: (login: Result<Principal, LoginError>) => void,
+    isProxied = false,
+  ): void {
     const { authenticator, metadata, logins, noteLogin, failedLogins, clock, config } = this.#context
-    const decided = (login: Result<Principal, LoginError>): void => {
+    const decided = (outcome: Result<Principal, LoginError>): void => {
+      const login = authenticator.refuseIfProxied(outcome, isProxied)
       if (login.ok) this.counters.loggedIn('http', login.value.name, clock.wallMs())
       else this.counters.logins.http.failed += 1
       // Every request is a login, so only failures are recorded.
@@ -249,9 +255,9 @@ export class Broker {
   }
 
   /** Authenticates an HTTP request that has a console session. */
-  admit(user: string, peerHost: string): Result<UserRecord, LoginError> {
+  admit(user: string, peerHost: string, isProxied = false): Result<UserRecord, LoginError> {
     const { authenticator, metadata } = this.#context
-    return authenticator.admit(metadata.current, user, peerHost)
+    return authenticator.refuseIfProxied(authenticator.admit(metadata.current, user, peerHost), isProxied)
   }
 
   get connectionCount(): number {

@@ -1,6 +1,6 @@
 /** Authenticates the caller, and checks user tags and permissions as RabbitMQ's management plugin does. */
 import type { IncomingMessage } from 'node:http'
-import { type BackendPermissions, mayEnter, type Principal } from '@warren/auth'
+import { type BackendPermissions, isProxied, mayEnter, type Principal } from '@warren/auth'
 import type { VhostName } from '@warren/kernel'
 import type { Problem } from '@warren/model'
 import type { AppControl } from '@warren/operations'
@@ -37,7 +37,7 @@ export async function authenticate(
 ): Promise<Caller> {
   if (credentials === undefined) throw new HttpError(401, undefined, CHALLENGE)
   const peerHost = request.socket.remoteAddress ?? ''
-  const login = await app.login(credentials, peerHost)
+  const login = await app.login(credentials, peerHost, isProxied(request.headers))
   if (login.ok) {
     const user = login.value
     if (user.permissions !== undefined) await lookUpVhosts(app, user, user.permissions)

@@ -6,7 +6,7 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
-import type { Credentials } from '@warren/auth'
+import { type Credentials, isProxied } from '@warren/auth'
 import type { UserName } from '@warren/kernel'
 import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
@@ -94,7 +94,7 @@ export class Sessions {
     if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
     requireConsoleHeader(request)
     const peerHost = request.socket.remoteAddress ?? ''
-    const admitted = app.admit(user.name, peerHost)
+    const admitted = app.admit(user.name, peerHost, isProxied(request.headers))
     return admitted.ok ? { user: admitted.value, peerHost } : undefined
   }
 

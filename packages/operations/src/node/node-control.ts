@@ -221,10 +221,10 @@ export interface AppControl {
   >
   readonly savedMessages: Pick<SavedMessages, 'list' | 'republish' | 'discard' | 'keptCount'>
 
-  /** Checks the password, and that the user may log in from that address. */
-  login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>>
+  /** Checks the password, and that the user may log in from that address. A proxied request is never local. */
+  login(credentials: Credentials, peerHost: string, isProxied?: boolean): Promise<Result<Principal, LoginError>>
   /** The same without a password, for a user who has a session. */
-  admit(user: string, peerHost: string): Result<UserRecord, LoginError>
+  admit(user: string, peerHost: string, isProxied?: boolean): Result<UserRecord, LoginError>
   /** This node's gauges and counters. O(channels + queues in use). */
   totals(): NodeTotals
   scraped(): Promise<ScrapedFacts>

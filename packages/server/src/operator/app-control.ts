@@ -242,12 +242,12 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.metadata.forget(id, resolve))
   }
 
-  login(credentials: Credentials, peerHost: string): Promise<Result<Principal, LoginError>> {
-    return new Promise((done) => this.#application.broker.login(credentials, peerHost, done))
+  login(credentials: Credentials, peerHost: string, isProxied?: boolean): Promise<Result<Principal, LoginError>> {
+    return new Promise((done) => this.#application.broker.login(credentials, peerHost, done, isProxied))
   }
 
-  admit(user: string, peerHost: string): Result<UserRecord, LoginError> {
-    return this.#application.broker.admit(user, peerHost)
+  admit(user: string, peerHost: string, isProxied?: boolean): Result<UserRecord, LoginError> {
+    return this.#application.broker.admit(user, peerHost, isProxied)
   }
 
   totals(): NodeTotals {

@@ -1,7 +1,7 @@
 /** Performs the HTTP upgrade of accepted connections. This module and `ws` are loaded only for a WebSocket listener. */
 import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
-import type { Credentials } from '@warren/auth'
+import { type Credentials, isProxied } from '@warren/auth'
 import type { WebSocketConfig } from '@warren/config'
 import { WebSocketServer } from 'ws'
 import type { FrameLength } from './frame-lengths.ts'
@@ -13,7 +13,6 @@ const REQUEST_HEADER_BYTES_MAX = 32_768
 const RAISED_HEADER_BYTES_MAX = 1024 ** 2
 /** Pages on this machine. The origin `null` is not among them, because any site can obtain it with a sandboxed frame. */
 const LOCAL_ORIGIN = /^(?:file:\/\/|(?:https?|wss?):\/\/(?:(?:[\w.-]+\.)?localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?)$/i
-const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip']
 
 export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   /** The listener's name in lists, such as `web-mqtt`. */
@@ -109,7 +108,7 @@ export class WebSocketAcceptor {
   #isRelayed({ headers }: IncomingMessage): boolean {
     const { origin } = headers
     const isForeign = origin !== undefined && this.#options.origins === undefined && !LOCAL_ORIGIN.test(origin)
-    return isForeign || PROXY_HEADERS.some((name) => headers[name] !== undefined)
+    return isForeign || isProxied(headers)
   }
 
   /** The parser has read the request as Latin-1, so a character is a byte. */
