@@ -11,7 +11,8 @@ import { commandsFor, type DefinitionCommands } from './commands-for.ts'
 import { definitionLabel, parseDefinitionsText, type Section } from './definition-document.ts'
 import type { ImportOptions } from './definition-fields.ts'
 import { definitionSections } from './export-definitions.ts'
-import { abridged, DEFINITIONS_INPUT, optionsOf, type PreparedImport, prepareImport } from './import-definitions.ts'
+import { abridged, DEFINITIONS_INPUT, optionsOf } from './import-definitions.ts'
+import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
 /** `name` identifies the object within its section. `before` and `after` contain no passwords. */
 type ComparedDefinition = {

@@ -8,7 +8,8 @@ import {
   namesOf,
   OperatorCluster,
 } from '../../test-support/operator-cluster.ts'
-import { abridged, checkDefinitions, importDefinitions, importDocument, prepareImport } from './import-definitions.ts'
+import { abridged, checkDefinitions, importDefinitions, importDocument } from './import-definitions.ts'
+import { prepareImport } from './prepare-import.ts'
 
 const USER = { name: 'amy', tags: [] }
 

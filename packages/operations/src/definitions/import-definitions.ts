@@ -8,29 +8,18 @@
 
 import type { Unavailable } from '@warren/cluster'
 import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
-import { type DomainError, domainErrorText, type Json, type Metadata, validateCommand } from '@warren/model'
+import { type DomainError, domainErrorText, validateCommand } from '@warren/model'
 import { z } from 'zod'
 import { catchUpForDryRun, effectsOfTrial } from '../effects/command-effects.ts'
 import { Trial } from '../effects/trial.ts'
-import { importedPolicy, operatorPolicyItem } from '../imported-policies/imported-policy.ts'
 import { inSlices, nextSlice } from '../node/activity.ts'
 import { type ActionContext, defineAction, type Outcome, unavailable } from '../registry/action.ts'
 import { combinedEffects } from '../registry/effects.ts'
-import { isJsonObject, JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
+import { JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
-import {
-  definitionLabel,
-  OPERATOR_POLICY,
-  PRODUCT_NAME,
-  predatesStrictPriorities,
-  rabbitmqVersionOf,
-  SECTIONS,
-  type Section,
-  sectionOf,
-  withObjects,
-} from './definition-document.ts'
+import { definitionLabel, type Section } from './definition-document.ts'
 import type { ImportOptions, ImportPlace } from './definition-fields.ts'
-import { unknownFieldWarnings } from './unknown-fields.ts'
+import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
 export type { ImportOptions, ImportPlace }
 
@@ -196,67 +185,4 @@ function labelled(label: string, cause: string | DomainError | Unavailable): Imp
   if (typeof cause === 'string') return { text: `${label}: ${cause.trim()}` }
   if (cause.kind === 'noSuchVhost') return { text: `${label}: virtual host '${cause.vhost}' does not exist`, cause }
   return { text: `${label}: ${cause.kind === 'unavailable' ? cause.text : domainErrorText(cause).text.trim()}`, cause }
-}
-
-export interface PreparedImport {
-  /** In the order of import. */
-  readonly sections: ReadonlyMap<Section, readonly JsonObject[]>
-  readonly options: ImportOptions
-  readonly warnings: readonly string[]
-  /** The first of the warnings that is about a misspelt name. */
-  readonly misspelling: string | undefined
-}
-
-/** An import into one vhost skips these sections, as in RabbitMQ. */
-const CLUSTER_SECTIONS: readonly Section[] = [
-  'users',
-  'vhosts',
-  'permissions',
-  'topic_permissions',
-  'global_parameters',
-]
-
-/** The steps that concern the file as a whole, before its objects are imported or compared. */
-export function prepareImport(metadata: Metadata, document: JsonObject, options: ImportOptions): PreparedImport {
-  const unknown = unknownFieldWarnings(document)
-  const warnings = unknown.map(({ text }) => text)
-  const misspelling = unknown.find(({ isMisspelling }) => isMisspelling)?.text
-  const sections = new Map(SECTIONS.map((section) => [section, sectionOf(document, section)]))
-  for (const section of options.vhost === undefined ? [] : CLUSTER_SECTIONS) {
-    if (sections.get(section)?.length !== 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
-    sections.delete(section)
-  }
-  const version = rabbitmqVersionOf(document)
-  for (const section of ['policies', 'parameters'] as const) {
-    const items = sectionOf(document, section).map((item, index) => {
-      const { item: imported, changes } = withOrigin(metadata, version, section, item)
-      for (const change of changes) warnings.push(`${definitionLabel(section, item, index)}: ${change}`)
-      return imported
-    })
-    sections.set(section, items)
-  }
-  const isCopy = options.isCopy === true || document['product_name'] === PRODUCT_NAME
-  const origin = {
-    isCopy,
-    isFromRabbitmq: version !== undefined,
-    predatesStrictPriorities: predatesStrictPriorities(document),
-  }
-  return { sections, misspelling, options: { ...options, ...origin }, warnings }
-}
-
-function withOrigin(
-  metadata: Metadata,
-  version: string | undefined,
-  section: 'policies' | 'parameters',
-  item: JsonObject,
-): { readonly item: JsonObject; readonly changes: readonly string[] } {
-  const isMember = (node: Json): boolean => [...metadata.members()].some(({ name }) => name === node)
-  const isOperatorPolicy = section === 'parameters'
-  const isPolicy = !isOperatorPolicy || item['component'] === OPERATOR_POLICY
-  const { origin = null, ...fields } = item
-  if (!isPolicy || (version === undefined && origin === null)) return { item, changes: [] }
-  const rule = withObjects(isOperatorPolicy ? (item['value'] ?? null) : item)
-  if (!isJsonObject(rule) || typeof item['name'] !== 'string') return { item, changes: [] }
-  const { policy, changes } = importedPolicy({ ...rule, name: item['name'], origin }, { version, isMember })
-  return { item: isOperatorPolicy ? operatorPolicyItem(fields, policy) : policy, changes }
 }
