@@ -91,6 +91,10 @@ export class FakeApp implements AppControl {
       command,
     }).outcome
   }
+  proposalRules(): ReturnType<AppControl['proposalRules']> {
+    return { filters: [], countsAllVhosts: false }
+  }
+
   async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
     const valid = validateCommand(command)
     if (!valid.ok) return valid

@@ -139,7 +139,12 @@ export async function startMigration(
   // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
   const isFirst = !isKnown && goal === 'here'
   const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
-  const invalid = await checkDefinitions(place, definitions, { isCopy: true, refusalOf: request.refusalOf })
+  const { refusalOf, refusalOfResult } = request
+  const invalid = await checkDefinitions(place, [{ document: definitions }], {
+    isCopy: true,
+    refusalOf,
+    refusalOfResult,
+  })
   if (invalid !== undefined) return fail(`${invalid.text}; nothing was changed`)
   const ways = migrationDefinitions(carried)
   // RabbitMQ comes first: if it refuses a definition, Warren is unchanged and messages keep their direction.
@@ -148,7 +153,7 @@ export async function startMigration(
   if (!there.ok) return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
   // Once the record is stored, the migration can be resumed or finished whatever fails below.
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
-  const imported = await define(place, definitions, { refusalOf: request.refusalOf })
+  const imported = await define(place, definitions, { refusalOf })
   if (!imported.ok) return imported
   const here = await define(place, ways)
   if (!here.ok) return here
@@ -168,14 +173,14 @@ export async function takeDefinitions(
   {
     vhost,
     isDryRun,
-    refusalOf,
-  }: { readonly vhost: string; readonly isDryRun: boolean } & Pick<ImportOptions, 'refusalOf'>,
+    ...refusals
+  }: { readonly vhost: string; readonly isDryRun: boolean } & Pick<ImportOptions, 'refusalOf' | 'refusalOfResult'>,
 ): Promise<Result<{ readonly plan: MigrationPlan; readonly defined: number | null }, string>> {
   const state = stateOfFile(file, vhost)
   if (state === undefined) return fail('the file has no definitions')
   const { plan, document } = await planDefinitions(place, state)
   if (isDryRun || plan.obstacles.length > 0) return ok({ plan, defined: null })
-  const imported = await define(place, document, { isCopy: false, refusalOf })
+  const imported = await define(place, document, { isCopy: false, ...refusals })
   return imported.ok ? ok({ plan, defined: sectionOf(document, 'queues').length }) : imported
 }
 

@@ -1,6 +1,14 @@
 /** The steps of a migration as operator actions. They handle another broker's credentials, so they need an administrator. */
 import { ok, type Result } from '@warren/kernel'
-import { type ActionContext, defineAction, JSON_OBJECT, type Outcome, refusal, unavailable } from '@warren/operations'
+import {
+  type ActionContext,
+  defineAction,
+  importRefusalsOf,
+  JSON_OBJECT,
+  type Outcome,
+  refusal,
+  unavailable,
+} from '@warren/operations'
 import { z } from 'zod'
 import { finishMigration, prepareMigration, startMigration, takeDefinitions } from './migrate.ts'
 import type { MigrationPlan } from './migration-plan.ts'
@@ -84,7 +92,7 @@ export const startStep = defineAction({
   async run(context, { definitions, vhost = '/', ...input }) {
     const started = await (definitions === undefined
       ? startMigration(context, requestOf(context, input))
-      : takeDefinitions(context, definitions, { vhost, isDryRun: false, refusalOf: context.user?.refusalOf }))
+      : takeDefinitions(context, definitions, { vhost, isDryRun: false, ...importRefusalsOf(context) }))
     return started.ok ? ok(started.value) : refusal('rejected', started.error)
   },
   route: { ...ROUTE, at: 'PUT /migration', isConflict: ({ plan }) => plan.obstacles.length > 0 },
@@ -124,10 +132,10 @@ function inProgress<Value>({ app }: ActionContext, result: Result<Value, string>
   return result.ok ? result : unavailable(result.error)
 }
 
-function requestOf({ user }: ActionContext, input: z.output<typeof REQUEST>): MigrationRequest {
+function requestOf(context: ActionContext, input: z.output<typeof REQUEST>): MigrationRequest {
   const { address: api, amqp = [], exclude, include, restart_ttl: restartsTtl, amqp10 } = input
   const addresses = (typeof amqp === 'string' ? amqp.split(',') : amqp).map((one) => one.trim()).filter(Boolean)
-  const caller = { user: user?.principal, refusalOf: user?.refusalOf }
+  const caller = { user: context.user?.principal, ...importRefusalsOf(context) }
   return { api, amqp: addresses, goal: goalOf(input), exclude, include, restartsTtl, amqp10, ...caller }
 }
 

@@ -312,6 +312,7 @@ export class OperatorCluster {
       isStandby: false,
       hasStandbyVoters: false,
       propose: (command: Command) => this.#propose(command),
+      proposalRules: () => ({ filters: [], countsAllVhosts: false }),
       askPeer: (peer: string, query: object) => this.#ask(peer, query),
       barrier: async () => ok(undefined),
       view: () => ({
@@ -384,6 +385,7 @@ export function actingUser(name: string, tag = 'management'): { user: ActingUser
       principal: { name: name as UserName, tags: [tag] },
       isAdministrator,
       isMonitor,
+      isConsole: false,
       seesVhost: (vhost) => vhost === '/',
       refusalOf: () => undefined,
     },

@@ -162,7 +162,10 @@ test('all leading documents are filtered before the first is imported, and all b
   }
   cluster.answers.write = () => answered({ skipped: events.push('write') })
   const records = [queue('q', 1), definitions('a'), definitions('b'), entries(0, 1), definitions('c'), end(1)]
-  const { value } = await restore(records, { plan: planOf(undefined, filter), definitions: { load } })
+  const { value } = await restore(records, {
+    plan: planOf(undefined, filter),
+    definitions: { check: async () => undefined, load },
+  })
   expect(events).toEqual(['filter a', 'filter b', 'load A', 'load B', 'write', 'filter c', 'load C'])
   expect(value.warnings).toEqual(['filtered', 'loaded A', 'loaded B', 'loaded C'])
 })
@@ -173,14 +176,22 @@ test.each([
 ])('a failed import is repeated only if it may succeed: %s', async (mayPass, error) => {
   const { cluster, restore } = setUp()
   const outcomes = [fail({ text: 'refused', mayPass }), ok([])]
-  const restoring = restore([definitions('a'), end(0)], { definitions: { load: async () => outcomes.shift() } })
+  const restoring = restore([definitions('a'), end(0)], {
+    definitions: { check: async () => undefined, load: async () => outcomes.shift() },
+  })
   expect([(await cluster.time.until(restoring)).error, outcomes.length]).toEqual([error, mayPass ? 0 : 1])
+})
+
+test('no document is imported if the check of all leading ones fails', async () => {
+  const target = { check: async (documents) => `${documents.join(' and ')} conflict`, load: () => expect.unreachable() }
+  const { error } = await setUp().restore([definitions('a'), definitions('b'), end(0)], { definitions: target })
+  expect(error).toBe('the definitions cannot be imported: a and b conflict')
 })
 
 test('at most 100 warnings are shown', async () => {
   const warnings = Array.from({ length: 102 }, (_, i) => `warning ${i}`)
   const { value } = await setUp().restore([definitions('a'), end(0)], {
-    definitions: { load: async () => ok(warnings) },
+    definitions: { check: async () => undefined, load: async () => ok(warnings) },
   })
   expect(value.warnings).toEqual([...warnings.slice(0, 100), 'further warnings are not shown'])
 })

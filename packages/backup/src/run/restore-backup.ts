@@ -25,7 +25,9 @@ const RECORD_BYTES_MIN = 400
 const WARNINGS_MAX = 100
 
 export interface DefinitionsTarget {
-  /** Imports one document, or in a dry run validates it. Resolves to its warnings. */
+  /** Resolves to the reason if the import of the documents, in their order, would fail. Nothing changes. */
+  check(documents: readonly Buffer[]): Promise<string | undefined>
+  /** Imports one of the checked documents, unless this is a dry run. Resolves to its warnings. */
   load(document: Buffer): Promise<Result<readonly string[], { readonly text: string; readonly mayPass: boolean }>>
 }
 
@@ -206,12 +208,14 @@ class RestoreWriter {
     }
   }
 
-  /** All documents are compared with the cluster before the first is imported, as in a dry run. */
+  /** All documents are compared with the cluster and checked before the first is imported, as in a dry run. */
   async importDefinitions(documents: readonly Buffer[]): Promise<void> {
     const { definitions, plan } = this.#options
     if (definitions === undefined) return
     const filtered: Buffer[] = []
     for (const document of documents) filtered.push(unwrap(await plan.filter(document, (text) => this.#warn(text))))
+    const problem = await definitions.check(filtered)
+    if (problem !== undefined) throw new BackupError(`the definitions cannot be imported: ${problem}`)
     for (const document of filtered) await this.#load(definitions, document)
   }
 

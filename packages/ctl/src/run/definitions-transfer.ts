@@ -1,9 +1,10 @@
 /**
- * Transfers definitions files between this machine and the node. A file that fits into one request is sent whole, so
- * that the node validates all of it first. A larger file is sent in parts, in the order of import.
+ * Transfers definitions files between this machine and the node. An import is one request, so that the node checks all
+ * of it first: a folder or a large file is packed, in the form that `unpackFiles` in `operations` reads.
  */
 
 import { dirname } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { decodeText, fail, ok, parseJson, type Result, stringifyJson } from '@warren/kernel'
 import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
 import { isFacts } from '../output/facts.ts'
@@ -15,11 +16,13 @@ import { withMigrationPassword } from './password-prompt.ts'
 
 type Execute = CtlRun['executeControl']
 
-/** Objects in one request. */
+/** Objects in one part of a large file. */
 const ITEMS_AT_ONCE = 1_000
 /** Half of the limit on a control request. */
 const REQUEST_BYTES_MAX = 8 * 1024 ** 2
-const TOO_LARGE = 'Error:\nthe file is too large to be compared; import_definitions takes it in parts'
+/** Just below the limit on a control request. Typical definitions take about 20 bytes for each object. */
+const PACKED_BYTES_MAX = 15 * 1024 ** 2
+const TOO_LARGE = 'Error:\nthe file is too large to be compared; use import_definitions --dry-run'
 const ADDRESS_HINT = '; the address of a RabbitMQ is http://USER:PASSWORD@HOST:15672'
 
 /** Returns the function that executes the command. Only the commands that use a file differ from `executeControl`. */
@@ -101,46 +104,55 @@ async function exportTo(file: string, options: ExecuteOptions, run: CtlRun): Ret
   return reason === undefined ? outcome : commandFailed(EXIT_UNAVAILABLE, `the file cannot be written: ${reason}`)
 }
 
-const ONE_REQUEST_TEXT =
-  '--dry-run and --confirmation need one file that fits into one request. Use POST /api/dry-run/definitions for a larger file.'
+interface FileParts {
+  readonly file: string
+  readonly parts: readonly string[]
+}
 
 async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
-  let outcome: Awaited<ReturnType<Execute>> | undefined
-  const files = run.definitionFiles.filesIn(path) ?? [path]
-  for (const file of files) {
+  const files: FileParts[] = []
+  for (const file of run.definitionFiles.filesIn(path) ?? [path]) {
     const document = definitionsIn(file, run)
-    if (!document.ok && file !== path && !file.endsWith('.json')) {
-      run.output.writeError(`Warning: ${file} is skipped: it is not JSON\n`)
-      continue
-    }
-    if (!document.ok) return document
-    const parts = [...partsOf(document.value)]
-    // The effects of each request would ignore the requests before it.
-    if (
-      files.length * parts.length > 1 &&
-      ('dry-run' in options.request.options || 'confirmation' in options.request.options)
-    ) {
-      return commandFailed(EXIT_BAD_DATA, `Error:\n${ONE_REQUEST_TEXT}`)
-    }
-    for (const part of parts) {
-      const isFirst = outcome === undefined
-      outcome = await run.executeControl({
-        ...options,
-        request: { ...options.request, arguments: [part] },
-        onRow: (row) => {
-          if (isFirst || row !== null) options.onRow(row)
-        },
-      })
-      if (outcome.ok) continue
-      const { error } = outcome
-      if (error.kind !== 'commandFailed') return outcome
-      return commandFailed(
-        error.exitCode,
-        error.text.replace(/^(?:Error:\n)?/, () => `Error:\n${named(file)}: `),
-      )
-    }
+    if (document.ok) files.push({ file: named(file), parts: partsOf(document.value) })
+    else if (file === path || file.endsWith('.json')) return document
+    else run.output.writeError(`Warning: ${file} is skipped: it is not JSON\n`)
   }
-  return outcome ?? commandFailed(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
+  const [first] = files
+  if (first === undefined) return commandFailed(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
+  if (files.length === 1 && first.parts.length === 1) return importInParts(files, options, run)
+
+  const lines = files.flatMap(({ file, parts }) => [JSON.stringify(file), ...parts])
+  const packed = `gzip:${gzipSync(Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))).toString('base64')}`
+  if (packed.length > PACKED_BYTES_MAX) {
+    const text = `the definitions exceed ${PACKED_BYTES_MAX} bytes when compressed: split them, and import each part`
+    return commandFailed(EXIT_BAD_DATA, `Error:\n${text}`)
+  }
+  const outcome = await run.executeControl({ ...options, request: { ...options.request, arguments: [packed] } })
+  // A node of 0.7.0 takes the packed files for malformed JSON, and changes nothing.
+  const isOlderNode =
+    !outcome.ok &&
+    outcome.error.kind === 'commandFailed' &&
+    /^(?:Error:\n)?Failed to deserialise input/.test(outcome.error.text)
+  return isOlderNode ? importInParts(files, options, run) : outcome
+}
+
+async function importInParts(files: readonly FileParts[], options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
+  const requests = files.flatMap(({ file, parts }) => parts.map((part) => ({ file, part })))
+  for (const [at, { file, part }] of requests.entries()) {
+    const outcome = await run.executeControl({
+      ...options,
+      request: { ...options.request, arguments: [part] },
+      onRow: (row) => {
+        if (at === 0 || row !== null) options.onRow(row)
+      },
+    })
+    if (outcome.ok && at < requests.length - 1) continue
+    if (outcome.ok || outcome.error.kind !== 'commandFailed') return outcome
+    const { exitCode, text } = outcome.error
+    const applied = at === 0 ? '' : `\nThe first ${at} of ${requests.length} parts were applied.`
+    return commandFailed(exitCode, `${text.replace(/^(?:Error:\n)?/, () => `Error:\n${file}: `)}${applied}`)
+  }
+  return ok(undefined)
 }
 
 /** Each part repeats the fields that identify the exporter. The first part has all fields that are not sections. */

@@ -194,6 +194,7 @@ function contextOf(call: Call): ActionContext {
     principal: caller.user,
     isMonitor: hasTag(caller, 'monitoring'),
     isAdministrator: hasTag(caller, 'administrator'),
+    isConsole: call.isConsole,
     seesVhost: (vhost: VhostName) => maySee(app, caller, vhost),
     refusalOf: importRefusals(call),
   }

@@ -65,7 +65,7 @@ async function exportReply(call: Call): Promise<Reply> {
   }
 }
 
-function definitionsInput(call: Call): ActionInput<typeof importDocument> {
+function definitionsInput(call: Call): ActionInput<typeof compareDocument> {
   const document = documentOf(call)
   const vhost = vhostOf(call)
   if (vhost !== undefined && call.app.metadata.vhost(vhost) === undefined) throw missing('vhost_not_found')

@@ -6,7 +6,7 @@ import type { ImportOptions } from '@warren/operations'
 import { addressErrorKind, parseBrokerAddress } from '@warren/shovel'
 import type { Amqp10Choice, MigrationRecord, QueueRule, Side } from './migration-record.ts'
 
-export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf'> {
+export interface MigrationRequest extends Pick<ImportOptions, 'refusalOf' | 'refusalOfResult'> {
   /** Address of RabbitMQ's HTTP API. Undefined: that of the migration in progress. */
   readonly api: string | undefined
   /** AMQP addresses, for when the port that the API reports cannot be reached. */

@@ -5,10 +5,11 @@ import type { Command } from '@warren/model'
 import { z } from 'zod'
 import { effectsOfCommands } from '../effects/command-effects.ts'
 import type { NodeControl } from '../node/node-control.ts'
-import { defineAction, type Outcome, refusal } from '../registry/action.ts'
+import { type ActionContext, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import { parseName } from '../registry/entry-points.ts'
 import { EXCHANGE, STRINGS, USER, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
+import { withoutLockout } from './last-administrator.ts'
 
 /** `password` takes precedence. An empty password or hash disables password authentication. */
 const CREDENTIALS = { password: z.string().optional(), passwordHash: z.string().optional() }
@@ -73,12 +74,12 @@ export const updateUser = defineAction({
   input: USER_CHANGE,
   destroys: true,
   permission: { tag: 'administrator' },
-  run(place, change) {
-    const commands = updateCommands(place.node, change)
+  async run(place, change) {
+    const commands = await updateCommands(place, change)
     return commands.ok ? proposeAll(place, commands.value) : commands
   },
-  dryRun(context, change) {
-    const commands = updateCommands(context.node, change)
+  async dryRun(context, change) {
+    const commands = await updateCommands(context, change)
     if (!commands.ok) return commands
     // The same password gets a new salt, which is no loss.
     const stored = context.app.metadata.user(change.name)?.passwordHash ?? ''
@@ -136,8 +137,8 @@ export const deleteUser = defineAction({
   input: z.object({ name: USER }),
   destroys: true,
   permission: { tag: 'administrator' },
-  run: ({ app }, { name }) => app.propose({ kind: 'deleteUser', name }),
-  dryRun: (context, { name }) => effectsOfCommands(context, [{ kind: 'deleteUser', name }]),
+  run: (context, { name }) => deleteAll(context, [name], proposeAll),
+  dryRun: (context, { name }) => deleteAll(context, [name], effectsOfCommands),
   commands: [
     {
       name: 'delete_user',
@@ -157,12 +158,20 @@ export const deleteUsers = defineAction({
   input: z.object({ names: z.array(USER) }),
   destroys: true,
   permission: { tag: 'administrator' },
-  run: (place, { names }) => proposeAll(place, deletions(names)),
-  dryRun: (context, { names }) => effectsOfCommands(context, deletions(names)),
+  run: (place, { names }) => deleteAll(place, names, proposeAll),
+  dryRun: (context, { names }) => deleteAll(context, names, effectsOfCommands),
 })
 
-function deletions(names: readonly UserName[]): readonly Command[] {
-  return names.map((name) => ({ kind: 'deleteUser', name }))
+async function deleteAll<Value>(
+  context: ActionContext,
+  names: readonly UserName[],
+  perform: (context: ActionContext, commands: readonly Command[]) => Promise<Outcome<Value>>,
+): Promise<Outcome<Value>> {
+  const commands = await withoutLockout(
+    context,
+    names.map((name) => ({ kind: 'deleteUser', name })),
+  )
+  return commands.ok ? perform(context, commands.value) : commands
 }
 
 export const setPermissions = defineAction({
@@ -259,14 +268,17 @@ export const clearTopicPermissions = defineAction({
   ],
 })
 
-function updateCommands(node: NodeControl, change: z.output<typeof USER_CHANGE>): Outcome<readonly Command[]> {
+async function updateCommands(
+  context: ActionContext,
+  change: z.output<typeof USER_CHANGE>,
+): Promise<Outcome<readonly Command[]>> {
   const { name, password, passwordHash, tags } = change
-  const hash = password === undefined ? ok(passwordHash) : hashOf(node, password)
+  const hash = password === undefined ? ok(passwordHash) : hashOf(context.node, password)
   if (!hash.ok) return hash
   const commands: Command[] = []
   if (hash.value !== undefined) commands.push({ kind: 'changePassword', name, passwordHash: hash.value })
   if (tags !== undefined) commands.push({ kind: 'setUserTags', name, tags: [...new Set(tags)] })
-  return ok(commands)
+  return withoutLockout(context, commands)
 }
 
 function hashOf(node: NodeControl, password: string): Outcome<string> {

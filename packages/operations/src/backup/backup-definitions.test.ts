@@ -95,8 +95,19 @@ describe('loading definitions', () => {
     ['text', false],
     [[{}], false],
     [[{}], true],
-  ])('fails permanently for the queues %j (dry run: %s)', async (queues, isDryRun) => {
-    expect(await load(definedNode(), queues, isDryRun)).toMatchObject(fail({ mayPass: false }))
+  ])('is refused by the check for the queues %j (dry run: %s)', async (queues, isDryRun) => {
+    const problem = await definitionsTarget(definedNode(), isDryRun).check([Buffer.from(JSON.stringify({ queues }))])
+
+    expect(problem).toContain('"queues"')
+  })
+
+  test('in a dry run finds the vhost that an earlier document would create', async () => {
+    const target = definitionsTarget(definedNode(), true)
+    const check = (document) => target.check([Buffer.from(JSON.stringify(document))])
+
+    expect(await check({ vhosts: [{ name: 'new' }] })).toBeUndefined()
+    expect(await check({ queues: [{ vhost: 'new', name: 'q' }] })).toBeUndefined()
+    expect(await check({ queues: [{ vhost: 'none', name: 'q' }] })).toContain("virtual host 'none' does not exist")
   })
 
   test.each(['unavailable', 'outcomeUnknown'])('may be retried after the error %s', async (kind) => {

@@ -4,7 +4,9 @@ import { fail, ok, type QueueName, stringifyJson, type VhostName } from '@warren
 import { type Json, listedNodes, type Metadata, type PolicyDefinition, policyOrigin, VHOST_LIMITS } from '@warren/model'
 import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions } from '../definitions/definition-document.ts'
 import { definitionSections } from '../definitions/export-definitions.ts'
-import { checkDefinitions, importDefinitions } from '../definitions/import-definitions.ts'
+import { applyFiles } from '../definitions/import-definitions.ts'
+import { ImportTrial } from '../definitions/import-trial.ts'
+import { prepareImport } from '../definitions/prepare-import.ts'
 import { definitionOf, originField, parseOrigin } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
 import type { JsonObject } from '../registry/fields.ts'
@@ -64,17 +66,27 @@ function matchesFilter(
 }
 
 export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsTarget {
+  // A dry run imports nothing, so its later documents need the copy that has the earlier ones.
+  const dryRun = isDryRun ? new ImportTrial(place, {}) : undefined
   return {
+    async check(documents) {
+      const trial = dryRun ?? new ImportTrial(place, {})
+      for (const bytes of documents) {
+        const parsed = parseDefinitions(bytes)
+        if (!parsed.ok) return parsed.error
+        const added = await trial.add({ document: parsed.value })
+        if (!added.ok) return added.error.text
+      }
+      return undefined
+    },
     async load(bytes) {
+      if (isDryRun) return ok([])
       const parsed = parseDefinitions(bytes)
       if (!parsed.ok) return fail({ text: parsed.error, mayPass: false })
-      const document = parsed.value
-      if (isDryRun) {
-        const problem = await checkDefinitions(place, document, {})
-        return problem === undefined ? ok([]) : fail({ text: problem.text, mayPass: false })
-      }
-      const imported = await importDefinitions(place, document)
-      if (imported.ok) return ok(imported.value.warnings)
+      const prepared = prepareImport(place.app.metadata, parsed.value, {})
+      if (!prepared.ok) return fail({ text: prepared.error, mayPass: false })
+      const imported = await applyFiles(place, [{ document: parsed.value, ...prepared.value }])
+      if (imported.ok) return ok(imported.value.flat())
       const { text, cause } = imported.error
       return fail({ text, mayPass: cause?.kind === 'unavailable' || cause?.kind === 'outcomeUnknown' })
     },

@@ -79,7 +79,9 @@ test('an unchanged password keeps its salt', () => {
   const change = { kind: 'changePassword', name: 'guest', passwordHash: 'salted hash of x' }
   cluster.apply(change)
 
-  expect(unwrap(read('users', { name: 'guest', tags: [], password: 'x' }, {}, cluster)).commands).toContainEqual(change)
+  expect(unwrap(read('users', { name: 'guest', tags: [], password: 'x' }, {}, cluster)).commands).toMatchObject([
+    { kind: 'setUserTags' },
+  ])
 })
 
 test('a password hash from RabbitMQ must at least be base64', () => {

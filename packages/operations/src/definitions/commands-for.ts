@@ -111,7 +111,7 @@ export function commandsFor(
   }
 }
 
-/** A user that exists gets the password and the tags of the file. */
+/** A user that exists gets the tags of the file, and its password if the file has a key for it. */
 function userCommands(context: ImportContext, item: JsonObject): readonly Command[] {
   const name = textField<UserName>(item, 'name')
   const known = context.place.app.metadata.user(name)
@@ -119,7 +119,9 @@ function userCommands(context: ImportContext, item: JsonObject): readonly Comman
   const tags = userTags(item)
   const limits = limitCommands({ kind: 'user', name }, objectField(item, 'limits'))
   if (known !== undefined) {
-    return [...limits, { kind: 'changePassword', name, passwordHash }, { kind: 'setUserTags', name, tags }]
+    const password: Command[] =
+      passwordHash === known.passwordHash ? [] : [{ kind: 'changePassword', name, passwordHash }]
+    return [...limits, ...password, { kind: 'setUserTags', name, tags }]
   }
   const byVhost = objectField(item, 'permissions')
   const permissions = Object.keys(byVhost).flatMap((vhost) =>
@@ -143,6 +145,7 @@ function passwordHashOf(context: ImportContext, item: JsonObject, currentHash: s
   if (has('password') && has('password_hash')) {
     throw new InvalidDefinition('"password" and "password_hash" cannot be combined')
   }
+  if (!has('password') && !has('password_hash')) return currentHash
   const password = textField(item, 'password', '')
   const problem = has('password') ? node.settings.passwordProblem(password) : undefined
   if (problem !== undefined) throw new InvalidDefinition(problem)
@@ -343,7 +346,7 @@ function exchangeCommands(context: ImportContext, item: JsonObject): readonly Co
   if (name === EVENT_EXCHANGE) return eventExchangeCommands(context, vhost)
   const known = context.place.app.metadata.exchange(vhost, name)
   // Exports of RabbitMQ 4 list the predeclared exchanges too.
-  if (name === '' || isReservedName(name)) return isPredeclared(context, name) ? [] : skipped(context, RESERVED)
+  if (name === '' || isReservedName(name)) return isPredeclared(context, vhost, name) ? [] : skipped(context, RESERVED)
   const command: DeclareExchange = {
     kind: 'declareExchange',
     vhost,
@@ -406,10 +409,10 @@ function nameField<Name extends string>(item: JsonObject, key: string): Name {
   return stripLineBreaks(textField(item, key)) as Name // Validated with the command.
 }
 
-/** Looks into any vhost, because the object's own vhost may not have been imported yet. */
-function isPredeclared({ place: { app } }: ImportContext, name: ExchangeName): boolean {
-  const [vhost] = app.metadata.vhosts()
-  return vhost !== undefined && app.metadata.exchange(vhost.name, name) !== undefined
+/** Also looks into another vhost, because a comparison does not create the object's own. */
+function isPredeclared({ place: { app } }: ImportContext, vhost: VhostName, name: ExchangeName): boolean {
+  const [other] = app.metadata.vhosts()
+  return [vhost, other?.name].some((one) => one !== undefined && app.metadata.exchange(one, name) !== undefined)
 }
 
 function skipped({ warn }: ImportContext, reason: string): readonly Command[] {

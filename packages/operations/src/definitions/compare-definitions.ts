@@ -11,7 +11,7 @@ import { commandsFor, type DefinitionCommands } from './commands-for.ts'
 import { definitionLabel, parseDefinitionsText, type Section } from './definition-document.ts'
 import type { ImportOptions } from './definition-fields.ts'
 import { definitionSections } from './export-definitions.ts'
-import { abridged, DEFINITIONS_INPUT, optionsOf } from './import-definitions.ts'
+import { abridged, checkDefinitions, DEFINITIONS_INPUT, optionsOf } from './import-definitions.ts'
 import { type PreparedImport, prepareImport } from './prepare-import.ts'
 
 /** `name` identifies the object within its section. `before` and `after` contain no passwords. */
@@ -55,8 +55,13 @@ export const compareDocument = defineAction({
   input: DEFINITIONS_INPUT,
   destroys: false,
   permission: { tag: 'administrator' },
-  run: async (context, { document, vhost }) =>
-    ok(await compareDefinitions(context, document, optionsOf(context, vhost))),
+  async run(context, { document, vhost }) {
+    const options = optionsOf(context, vhost)
+    const comparison = await compareDefinitions(context, document, options)
+    // The comparison looks at each object alone, and so misses the errors in a vhost that does not exist yet.
+    const error = comparison.totals.refuse > 0 ? undefined : await checkDefinitions(context, [{ document }], options)
+    return ok(error === undefined ? comparison : refused(error.text))
+  },
   commands: [
     {
       name: 'compare_definitions',
@@ -95,7 +100,9 @@ export async function compareDefinitions(
   given: ImportOptions = {},
 ): Promise<DefinitionComparison> {
   const { metadata } = place.app
-  const prepared = prepareImport(metadata, document, given)
+  const whole = prepareImport(metadata, document, given)
+  if (!whole.ok) return refused(whole.error)
+  const prepared = whole.value
   const { sections, options } = prepared
   const warnings = [...prepared.warnings]
   const found: { [outcome in Outcome]: ComparedDefinition[] } = { create: [], change: [], keep: [], refuse: [] }
@@ -134,6 +141,12 @@ export async function compareDefinitions(
     }
   }
   return { ...found, totals, warnings: abridged(warnings) }
+}
+
+/** The comparison of a file that is refused as a whole. */
+function refused(reason: string): DefinitionComparison {
+  const totals = { create: 0, change: 0, keep: 0, refuse: 1, same: 0 }
+  return { create: [], change: [], keep: [], refuse: [{ section: 'file', name: '', reason }], totals, warnings: [] }
 }
 
 function verdictOf(

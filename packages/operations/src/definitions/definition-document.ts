@@ -61,6 +61,11 @@ export function rabbitmqVersionOf(document: JsonObject): string | undefined {
   return typeof version === 'string' && document['product_name'] !== PRODUCT_NAME ? version : undefined
 }
 
+/** RabbitMQ's HTTP API names the product in its exports, and rabbitmqctl does not. */
+export function isByRabbitmqctl(document: JsonObject): boolean {
+  return rabbitmqVersionOf(document) !== undefined && document['product_name'] === undefined
+}
+
 /** RabbitMQ has strict priorities since 4.3. The releases of Warren that have them state them for each quorum queue. */
 export function predatesStrictPriorities(document: JsonObject): boolean {
   if (document['product_name'] === PRODUCT_NAME) return true

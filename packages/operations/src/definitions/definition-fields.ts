@@ -2,7 +2,7 @@
 
 import { type FieldTable, plainToTable } from '@warren/codec'
 import type { UserName, VhostName } from '@warren/kernel'
-import type { Command, Json } from '@warren/model'
+import type { Command, Json, Metadata } from '@warren/model'
 import type { AppControl, NodeControl, NodeSettings } from '../node/node-control.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { misspellingOf } from './unknown-fields.ts'
@@ -12,7 +12,13 @@ export interface ImportPlace {
   readonly node: Pick<NodeControl, 'id' | 'hashPassword' | 'verifyPassword'> & {
     readonly settings: Pick<NodeSettings, 'vhostsMax' | 'defaultQueueType' | 'passwordProblem'>
   }
-  readonly app: Pick<AppControl, 'metadata' | 'propose'>
+  readonly app: Pick<AppControl, 'metadata' | 'propose' | 'proposalRules'>
+}
+
+/** `name` identifies the file in errors, if an import can have several. */
+export interface DefinitionsFile {
+  readonly name?: string
+  readonly document: JsonObject
 }
 
 /** Thrown while one object is read, and caught by `commandsFor`. */
@@ -101,6 +107,8 @@ export interface ImportOptions {
   readonly predatesStrictPriorities?: boolean
   /** Returns the reason if the entry point forbids the command. A command that would change nothing is not refused. */
   readonly refusalOf?: ((command: Command) => string | undefined) | undefined
+  /** Returns the reason if the entry point forbids the definitions that the whole import would leave. */
+  readonly refusalOfResult?: ((after: Metadata) => string | undefined) | undefined
 }
 
 export interface ImportContext extends ImportOptions {

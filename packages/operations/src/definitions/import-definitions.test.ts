@@ -18,7 +18,7 @@ test('an import without a metadata quorum fails as unavailable', async () => {
   cluster.failures.set('addUser', NO_QUORUM)
 
   expect(await cluster.run(importDocument, { document: { users: [USER] } })).toEqual(
-    fail({ kind: 'unavailable', text: "user 'amy': no metadata quorum" }),
+    failure('unavailable', "user 'amy': no metadata quorum. The import was interrupted. Applied: no other object."),
   )
 })
 
@@ -87,7 +87,7 @@ test.each([
   cluster.node.settings.vhostsMax = vhostsMax
   const document = { [section]: Array(600).fill(item) }
 
-  const checking = await countSlices(() => checkDefinitions(cluster, document, {}))
+  const checking = await countSlices(() => checkDefinitions(cluster, [{ document }]))
   const importing = await countSlices(() => importDefinitions(cluster, document))
 
   expect(checking).toBeGreaterThan(0)
@@ -107,13 +107,13 @@ test.each([
   { component: 'operator_policy', name: 'p', value: 1 },
   { component: 'operator_policy', value: {} },
 ])('the parameter %j from RabbitMQ is not translated as a policy', (parameter) => {
-  const { sections } = prepareImport(
+  const prepared = prepareImport(
     new OperatorCluster('a').metadata,
     { rabbit_version: '3.13.0', parameters: [parameter] },
     {},
   )
 
-  expect(sections.get('parameters')).toEqual([parameter])
+  expect(prepared.value.sections.get('parameters')).toEqual([parameter])
 })
 
 test.each([

@@ -1,10 +1,12 @@
 /** The steps that concern a definitions file as a whole, before its objects are imported or compared. */
 
+import { fail, ok, type Result, type VhostName } from '@warren/kernel'
 import type { Json, Metadata } from '@warren/model'
 import { importedPolicy, operatorPolicyItem } from '../imported-policies/imported-policy.ts'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import {
   definitionLabel,
+  isByRabbitmqctl,
   OPERATOR_POLICY,
   PRODUCT_NAME,
   predatesStrictPriorities,
@@ -15,7 +17,7 @@ import {
   withObjects,
 } from './definition-document.ts'
 import type { ImportOptions } from './definition-fields.ts'
-import { unknownFieldWarnings } from './unknown-fields.ts'
+import { isComment, unknownFieldWarnings } from './unknown-fields.ts'
 
 export interface PreparedImport {
   /** In the order of import. */
@@ -35,15 +37,29 @@ const CLUSTER_SECTIONS: readonly Section[] = [
   'global_parameters',
 ]
 
-export function prepareImport(metadata: Metadata, document: JsonObject, options: ImportOptions): PreparedImport {
-  const unknown = unknownFieldWarnings(document)
-  const warnings = unknown.map(({ text }) => text)
+/** The fields with which an export describes its origin. An older ctl sends them alone, before the parts of a large file. */
+const ORIGIN_FIELD =
+  /^(?:rabbit(?:mq)?_version$|rabbitmq_definition_format$|product_(?:name|version)$|original_|explanation$)/
+/** Errors and warnings name at most this many vhosts or fields. */
+const NAMES_MAX = 5
+const NAME_LENGTH_MAX = 255
+
+/** Fails with the reason if the file has no definitions, or none for the vhost of the import. */
+export function prepareImport(
+  metadata: Metadata,
+  given: JsonObject,
+  options: ImportOptions,
+): Result<PreparedImport, string> {
+  const unknown = unknownFieldWarnings(given)
   const misspelling = unknown.find(({ isMisspelling }) => isMisspelling)?.text
+  const unrelated = unrelatedText(given)
+  if (unrelated !== undefined) return fail(withMisspelling(unrelated, misspelling))
+
+  const part = options.vhost === undefined ? ok({ document: given, warnings: [] }) : partFor(options.vhost, given)
+  if (!part.ok) return part
+  const { document } = part.value
+  const warnings = [...unknown.map(({ text }) => text), ...part.value.warnings]
   const sections = new Map(SECTIONS.map((section) => [section, sectionOf(document, section)]))
-  for (const section of options.vhost === undefined ? [] : CLUSTER_SECTIONS) {
-    if (sections.get(section)?.length !== 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
-    sections.delete(section)
-  }
   const version = rabbitmqVersionOf(document)
   for (const section of ['policies', 'parameters'] as const) {
     const items = sectionOf(document, section).map((item, index) => {
@@ -53,13 +69,78 @@ export function prepareImport(metadata: Metadata, document: JsonObject, options:
     })
     sections.set(section, items)
   }
+  if (isByRabbitmqctl(document)) {
+    // rabbitmqctl writes an object as a list of pairs. In any other file, such a list is meant as one.
+    const withValue = (item: JsonObject) =>
+      item['value'] === undefined ? item : { ...item, value: withObjects(item['value']) }
+    sections.set('global_parameters', sectionOf(document, 'global_parameters').map(withValue))
+  }
   const isCopy = options.isCopy === true || document['product_name'] === PRODUCT_NAME
   const origin = {
     isCopy,
     isFromRabbitmq: version !== undefined,
     predatesStrictPriorities: predatesStrictPriorities(document),
   }
-  return { sections, misspelling, options: { ...options, ...origin }, warnings }
+  return ok({ sections, misspelling, options: { ...options, ...origin }, warnings })
+}
+
+/** A misspelt field or section is often the cause of an error elsewhere. */
+export function withMisspelling(error: string, misspelling: string | undefined): string {
+  return misspelling === undefined ? error : `${error} (warning: ${misspelling})`
+}
+
+/** `{}` is a definitions file without objects, and so is one that has only comments or its origin. */
+function unrelatedText(document: JsonObject): string | undefined {
+  if (SECTIONS.some((section) => section in document)) return undefined
+  const foreign = Object.keys(document).filter((key) => !ORIGIN_FIELD.test(key) && !isComment(key))
+  if (foreign.length === 0) return undefined
+  return `not a definitions file: it has ${listed(foreign)}, but no section such as "users", "queues" or "policies"`
+}
+
+/** The objects for an import into one vhost. A file about a single vhost may be imported into any other. */
+function partFor(
+  vhost: VhostName,
+  document: JsonObject,
+): Result<{ readonly document: JsonObject; readonly warnings: readonly string[] }, string> {
+  const named = namedVhosts(document)
+  const isOfCluster = named.size > 1
+  if (isOfCluster && !named.has(vhost)) {
+    return fail(
+      `the file has the virtual hosts ${listed([...named])}, but not '${vhost}': import it into all virtual hosts, or export a single one`,
+    )
+  }
+
+  const part: Record<string, Json> = { ...document }
+  const warnings: string[] = []
+  const others = new Set<string>()
+  for (const section of SECTIONS) {
+    const items = sectionOf(document, section)
+    if (CLUSTER_SECTIONS.includes(section)) {
+      if (items.length > 0) warnings.push(`"${section}" is skipped in an import into one vhost`)
+      part[section] = []
+    } else if (isOfCluster) {
+      const ownerOf = (item: JsonObject): string => (typeof item['vhost'] === 'string' ? item['vhost'] : vhost)
+      for (const item of items) others.add(ownerOf(item))
+      part[section] = items.filter((item) => ownerOf(item) === vhost)
+    }
+  }
+  others.delete(vhost)
+  if (others.size > 0) warnings.push(`the objects of other virtual hosts are skipped: ${listed([...others])}`)
+  return ok({ document: part, warnings })
+}
+
+/** The vhosts that the file defines, or in which it has parameters, policies, queues, exchanges or bindings. */
+export function namedVhosts(document: JsonObject): ReadonlySet<VhostName> {
+  const names = new Set(sectionOf(document, 'vhosts').map(({ name }) => name))
+  for (const section of SECTIONS.filter((one) => !CLUSTER_SECTIONS.includes(one))) {
+    for (const { vhost } of sectionOf(document, section)) names.add(vhost)
+  }
+  return new Set([...names].filter((name) => typeof name === 'string') as VhostName[]) // Only looked up.
+}
+
+function listed(names: readonly string[]): string {
+  const shown = names.slice(0, NAMES_MAX).map((name) => `'${name.slice(0, NAME_LENGTH_MAX)}'`)
+  return `${shown.join(', ')}${names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''}`
 }
 
 function withOrigin(

@@ -86,6 +86,11 @@ export function misspellingOf(key: string, item: JsonObject): string | undefined
   return keys.find((each) => !known.includes(each) && intended(each, [key]) !== undefined)
 }
 
+/** JSON has no other way to write a comment than a field. */
+export function isComment(key: string): boolean {
+  return /^(?:[_#/$]*comments?|[#/]+)(?![a-z])/i.test(key)
+}
+
 type Part = readonly [name: string, fields: Json, known: readonly string[]]
 
 function partsOf(section: Section, item: JsonObject): readonly Part[] {
@@ -109,7 +114,7 @@ function sectionWarning(key: string, value: Json): FieldWarning | undefined {
 }
 
 function fieldWarning(part: string, key: string, known: readonly string[]): FieldWarning | undefined {
-  if (/^(?:[_#/$]*comments?|[#/]+)(?![a-z])/i.test(key)) return undefined // JSON has no other way to write a comment.
+  if (isComment(key)) return undefined
   return warningOf(`unknown field ${shown(key)}${part && ` in "${part}"`} is ignored`, intended(key, known))
 }
 

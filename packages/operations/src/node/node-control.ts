@@ -22,6 +22,7 @@ import type {
   PartitionHandling,
   PromotionRequest,
   PromotionResult,
+  ProposalFilter,
   Unavailable,
 } from '@warren/cluster'
 import type { Incarnation, NodeId, NodeName, QueueUid, Result, Scheduler, Timers } from '@warren/kernel'
@@ -193,6 +194,11 @@ export interface AppControl {
   /** The local replica. */
   readonly metadata: Metadata
   propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>>
+  /**
+   * New instances of the filters that the configuration applies to each proposal, for use on a copy of the metadata.
+   * `countsAllVhosts` means that a limit counts the queues or exchanges of the whole cluster.
+   */
+  proposalRules(): { readonly filters: readonly ProposalFilter[]; readonly countsAllVhosts: boolean }
   /** Resolves once everything committed before the call is applied here; without a leader it fails within 2 s. */
   barrier(): Promise<Result<void, Unavailable>>
   /** The members that this node cannot reach. */

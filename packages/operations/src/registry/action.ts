@@ -56,6 +56,8 @@ export interface ActingUser {
   /** Whether the user may see nodes, and the connections of all users. */
   readonly isMonitor: boolean
   readonly isAdministrator: boolean
+  /** Whether the request comes from the console. */
+  readonly isConsole: boolean
   seesVhost(vhost: VhostName): boolean
   /** The reason if the HTTP API forbids this change in a definitions import. */
   refusalOf(command: Command): string | undefined

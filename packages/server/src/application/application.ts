@@ -255,6 +255,12 @@ export function proposalFiltersOf(
   ]
 }
 
+/** For a copy of the metadata, which takes no memory from the vhosts' accounts. */
+export function proposalRulesOf(config: Config) {
+  const countsAllVhosts = config.queuesMax !== undefined || config.exchangesMax !== undefined
+  return { filters: proposalFiltersOf(config, () => undefined), countsAllVhosts }
+}
+
 function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSource): Stores {
   return {
     get memoryBytes() {

@@ -10,12 +10,13 @@ import {
   type AppControl,
   actionErrorText,
   CLUSTER_TAGS,
+  checkDefinitions,
   clusterTagsOf,
+  type DefinitionsFile,
   enableEvents,
   type ImportOptions,
   type ImportPlace,
-  importDefinitions,
-  type JsonObject,
+  importFiles,
   parseDefinitions,
   sectionOf,
 } from '@warren/operations'
@@ -33,11 +34,6 @@ interface LoadOptions {
 /** The queues and bindings have been skipped. Apply the topology again once `isWaiting` returns false. */
 export interface PendingDefinitions {
   isWaiting(): boolean
-}
-
-interface DefinitionsFile {
-  readonly file: string
-  readonly document: JsonObject
 }
 
 /** Rejects with a text for the operator: a node must not run without the users and queues that it was given. */
@@ -65,8 +61,10 @@ export async function applyConfiguredTopology(
   const hasQueues = files.some(({ document }) => sectionOf(document, 'queues').length > 0)
   const isWaiting = (): boolean => hasQueues && isForming(app, targetClusterSize)
   if (isWaiting()) {
-    for (const { file, document } of files)
-      await importFile(place, { file, document: { ...document, queues: [], bindings: [] } }, options)
+    const error = await checkDefinitions(place, files)
+    if (error !== undefined) throw new Error(error.text)
+    const early = files.map((file) => ({ ...file, document: { ...file.document, queues: [], bindings: [] } }))
+    await importAll(place, early, options)
     log.warn(
       'cluster is below its target size: queues are not imported and clients are refused until more nodes join',
       {
@@ -76,7 +74,7 @@ export async function applyConfiguredTopology(
     )
     return { isWaiting }
   }
-  for (const file of files) await importFile(place, file, options)
+  await importAll(place, files, options)
   // If this fails, the next start only imports once more.
   if (skipsUnchangedDefinitions || imported !== undefined)
     await app.propose({ kind: 'setParameter', ...IMPORTED, value })
@@ -115,7 +113,7 @@ export async function importPath(
   contents?: Promise<FileContents>,
 ): Promise<void> {
   const { files } = await readDefinitions(path, options.log, contents)
-  for (const file of files) await importFile(place, file, options)
+  await importAll(place, files, options)
 }
 
 /** The bytes of each file, by its path. */
@@ -137,7 +135,7 @@ async function readDefinitions(
   for (const [file, bytes] of await contents) {
     hash.update(bytes)
     const document = parseDefinitions(bytes)
-    if (document.ok) files.push({ file, document: document.value })
+    if (document.ok) files.push({ name: file, document: document.value })
     else if (file === path || file.endsWith('.json')) throw new Error(`${file}: ${document.error}`)
     else log.warn('file in the definitions folder skipped', { file, reason: document.error })
   }
@@ -145,21 +143,24 @@ async function readDefinitions(
 }
 
 /** Like the rest of a start, the import waits for a quorum. */
-async function importFile(
+async function importAll(
   place: ImportPlace,
-  { file, document }: DefinitionsFile,
+  files: readonly DefinitionsFile[],
   { log, signal, vhost }: LoadOptions & ImportOptions,
 ): Promise<void> {
   for (;;) {
-    const outcome = await importDefinitions(place, document, vhost === undefined ? {} : { vhost })
+    const outcome = await importFiles(place, files, vhost === undefined ? {} : { vhost })
     if (outcome.ok) {
-      for (const warning of outcome.value.warnings) log.warn('definitions imported with a warning', { file, warning })
-      log.info('definitions imported', { file })
+      for (const [at, { name: file }] of files.entries()) {
+        for (const warning of outcome.value[at] ?? [])
+          log.warn('definitions imported with a warning', { file, warning })
+        log.info('definitions imported', { file })
+      }
       return
     }
     const { text, cause } = outcome.error
-    if (cause?.kind !== 'unavailable' || signal.aborted) throw new Error(`${file}: ${text}`)
-    log.warn('no metadata quorum: retrying the import of definitions', { file, reason: text })
+    if (cause?.kind !== 'unavailable' || signal.aborted) throw new Error(text)
+    log.warn('no metadata quorum: retrying the import of definitions', { reason: text })
     await sleep(RETRY_MS, undefined, { signal })
   }
 }

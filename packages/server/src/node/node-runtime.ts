@@ -41,7 +41,12 @@ import {
   NODE_TIMERS,
 } from '@warren/platform'
 import type { Json } from '@warren/rpc/client'
-import { type Application, type ApplicationOptions, startApplication } from '../application/application.ts'
+import {
+  type Application,
+  type ApplicationOptions,
+  proposalRulesOf,
+  startApplication,
+} from '../application/application.ts'
 import { ApplicationRunner, type Booting, type Running, type StartOptions } from '../lifecycle/application-runner.ts'
 import { completeDetach, isRemovedFromCopy, relocated } from '../lifecycle/detach/detached-copy.ts'
 import type { PeerState } from '../lifecycle/formation/formation-rules.ts'
@@ -326,7 +331,8 @@ export class NodeRuntime implements NodeControl {
       control: (application, { incarnation }) => {
         this.#copy.hasStarted = true
         this.#discovery.refuseClientsWhileAlone(application)
-        return new RunningApp({ application, incarnation, self: this.id, answerPeer })
+        const proposalRules = () => proposalRulesOf(this.#options.config)
+        return new RunningApp({ application, incarnation, self: this.id, answerPeer, proposalRules })
       },
       serve: (control, state) => this.#serve(control, state),
       onHalt: async (control) => {

@@ -61,11 +61,13 @@ interface RunningAppOptions {
   readonly incarnation: Incarnation
   readonly self: NodeId
   readonly answerPeer: (query: Json) => Promise<Json>
+  readonly proposalRules: AppControl['proposalRules']
 }
 
 export class RunningApp implements AppControl {
   readonly incarnation: Incarnation
   readonly backup: BackupService
+  readonly proposalRules: AppControl['proposalRules']
   readonly jobs = new Jobs()
   readonly lastSizes = new LastSizes((uid) => this.metadata.queueByUid(uid) !== undefined)
   readonly timers = BACKGROUND_TIMERS
@@ -79,7 +81,8 @@ export class RunningApp implements AppControl {
   #isStopping = false
   #isServing = false
 
-  constructor({ application, incarnation, self, answerPeer }: RunningAppOptions) {
+  constructor({ application, incarnation, self, answerPeer, proposalRules }: RunningAppOptions) {
+    this.proposalRules = proposalRules
     this.incarnation = incarnation
     this.#application = application
     this.#self = self

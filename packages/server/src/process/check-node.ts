@@ -26,7 +26,7 @@ import {
   NODE_RANDOM,
   NODE_TIMERS,
 } from '@warren/platform'
-import { proposalFiltersOf } from '../application/application.ts'
+import { proposalFiltersOf, proposalRulesOf } from '../application/application.ts'
 import { foundConfiguredCluster } from '../application/first-boot.ts'
 import { newIdentity } from '../membership/identity.ts'
 import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
@@ -138,6 +138,7 @@ async function checkDefinitions(
     app: {
       metadata: service.current,
       propose: (command) => new Promise((resolve) => service.propose(command, resolve)),
+      proposalRules: () => proposalRulesOf(config),
     },
   }
   // The queues are imported as if the other nodes had joined.

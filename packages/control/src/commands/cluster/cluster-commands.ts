@@ -14,6 +14,7 @@ import {
   listFeatureFlags,
   type NodeSnapshot,
   nextSlice,
+  PACKED_PREFIX,
   parseDefinitions,
   runningMembers,
   runOnNode,
@@ -238,9 +239,11 @@ async function exportInParts(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-/** A whole file, or one part of a large one. */
+/** A whole file, several packed files, or from an older ctl one part of a large file. */
 function documentArgument({ request }: AppContext): ActionInput<typeof importDocument> {
-  const document = parseDefinitions(argument(request, 0))
+  const text = argument(request, 0)
+  if (text.startsWith(PACKED_PREFIX)) return { document: text }
+  const document = parseDefinitions(text)
   if (document.ok) return { document: document.value }
   throw new CommandRefusal(refused(`Failed to deserialise input (format: JSON): ${document.error}`, EXIT_BAD_DATA))
 }
