@@ -16,7 +16,7 @@ import { countText } from '../../text/amounts.ts'
 import { fileName } from '../../text/csv.ts'
 import { exactText, indentedJson } from '../../text/exact-json.ts'
 import { visibleText } from '../../text/visible-text.ts'
-import { type Definitions, summaryOf, withoutPasswords } from './definitions.ts'
+import { type Definitions, withoutPasswords } from './definitions.ts'
 
 export function DefinitionsPage(): JSX.Element {
   return (
@@ -76,7 +76,6 @@ function Export(): JSX.Element {
 interface ChosenFile {
   readonly name: string
   readonly content: Blob
-  readonly summary: readonly string[]
   readonly chosenAtMs: number
 }
 
@@ -91,28 +90,29 @@ function Import(): JSX.Element {
     setError('')
     if (file === undefined) return
     try {
-      const bytes = new Uint8Array(await file.arrayBuffer())
-      setChosen({ name: file.name, content: new Blob([bytes]), summary: summaryOf(bytes), chosenAtMs: Date.now() })
+      setChosen({ name: file.name, content: new Blob([await file.arrayBuffer()]), chosenAtMs: Date.now() })
     } catch (failure) {
       setError(`${file.name} cannot be read: ${reasonOf(failure)}`)
     }
   }
+  const chooseVhost = (name: string): void => {
+    setVhost(name)
+    setDone(false)
+  }
   const start = (): void => {
     if (chosen === undefined) return
     confirmAction({
-      title: `Import ${chosen.name}?`,
-      lines: [
-        ...chosen.summary,
-        'Existing users, permissions, policies and parameters are replaced. Nothing is deleted',
-      ],
+      title: `Import ${chosen.name} into ${vhost === '' ? 'all virtual hosts' : `vhost ${vhost}`}?`,
+      vhost: vhost === '' ? undefined : vhost,
+      typed: 'import',
       button: 'Import',
-      steps: [{ name: chosen.name, run: () => callApi(pathOf(vhost), { method: 'POST', body: chosen.content }) }],
+      steps: [{ name: chosen.name, request: { method: 'POST', path: pathOf(vhost), body: chosen.content } }],
       onDone: (failed) => setDone(failed.length === 0),
     })
   }
   return (
     <div class="form">
-      <ScopeField vhost={vhost} onChange={setVhost} />
+      <ScopeField vhost={vhost} onChange={chooseVhost} />
       <label class="field">
         File
         <input
@@ -164,7 +164,7 @@ const OUTCOMES: readonly (readonly [Outcome, string])[] = [
 ]
 const SHOWN_MAX = 100
 
-/** Needs a new `key` for each file: two files look alike to `usePreview`. */
+/** Lists the differences; the dialog shows their effects and warnings. Needs a new `key` for each file: two files look alike to `usePreview`. */
 function Comparison({ vhost, file }: { readonly vhost: string; readonly file: Blob }): JSX.Element {
   const path = vhost === '' ? 'api/definitions-compare' : apiPath('definitions-compare', vhost)
   const { value, error } = usePreview<DefinitionComparison>(path, file)
@@ -172,9 +172,6 @@ function Comparison({ vhost, file }: { readonly vhost: string; readonly file: Bl
   if (value === undefined) return <Loading />
   return (
     <section class="preview" aria-label="Import preview">
-      {value.warnings.map((warning) => (
-        <Notice key={warning} tone="fair" title={warning} />
-      ))}
       {OUTCOMES.filter(([outcome]) => value.totals[outcome] > 0).map(([outcome, text]) => (
         <details key={outcome} open={outcome === 'refuse'}>
           <summary>
