@@ -55,7 +55,7 @@ const nodes = Array.from(
     }),
 )
 configureDiscovery()
-process.on('SIGHUP', () => undefined) // The nodes ignore SIGHUP too.
+for (const signal of ['SIGHUP', 'SIGUSR1'] as const) process.on(signal, () => undefined) // The nodes ignore them too.
 process.on('SIGINT', () => void stop())
 process.on('SIGTERM', () => void stop())
 try {

@@ -27,13 +27,14 @@ const LARGE_PAGES = 'glibc.malloc.hugetlb=1'
  * ignores Ctrl-Z and tolerates receiving the same Ctrl-C twice.
  */
 export async function runProgram(url, { isBroker = false } = {}) {
+  ignoreDebuggerSignal()
   // A check of the configuration writes nothing, not even to the compile cache.
   if (isBroker && process.argv.some((word) => word.startsWith('--check'))) process.env.NODE_DISABLE_COMPILE_CACHE = '1'
   // A clone runs the sources, and a pull may have changed a .proto file. The package has no generator.
   if (url.endsWith('.ts')) (await import('./generate/generate-proto.js')).generateProto()
   const node = chooseNode()
   if (node !== process.execPath) {
-    runBy(node, [fileURLToPath(url), ...process.argv.slice(2)], isBroker)
+    runBy(node, ['--disable-sigusr1', fileURLToPath(url), ...process.argv.slice(2)], isBroker)
     return
   }
   // This must precede large imports. If the folder is not writable, Node compiles everything on each start.
@@ -49,7 +50,13 @@ function compileCache() {
 
 /** Runs `args` as a child process on this terminal, and exits with its exit code. */
 export function runOnNode24(args) {
+  ignoreDebuggerSignal()
   runBy(chooseNode(), args, false)
+}
+
+/** Without a listener, SIGUSR1 opens the debugger of Node.js to every local user, in a launcher too. */
+function ignoreDebuggerSignal() {
+  process.on('SIGUSR1', () => {})
 }
 
 function runBy(node, args, isBroker) {

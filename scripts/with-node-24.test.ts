@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
 let root = ''
@@ -59,7 +60,7 @@ test('if the packaged Node cannot run, the launcher uses a recent system Node or
 })
 
 /** `program.js` writes the signals that it receives to the file `heard`. */
-async function started(): Promise<{ launcher: ChildProcess; program: number; output: () => string }> {
+async function started(stderr = 'inherit'): Promise<{ launcher: ChildProcess; program: number; output: () => string }> {
   packaged('99.0.0', `#!/bin/sh\n${THIS}\n`)
   const program = `
     import { appendFileSync } from 'node:fs'
@@ -69,7 +70,7 @@ async function started(): Promise<{ launcher: ChildProcess; program: number; out
     setInterval(() => {}, 1000)
     console.log(process.pid)`
   writeFileSync(join(root, 'program.js'), program)
-  const launcher = spawn(process.execPath, [join(root, 'bin.js')], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const launcher = spawn(process.execPath, [join(root, 'bin.js')], { stdio: ['ignore', 'pipe', stderr] })
   const [line] = (await once(launcher.stdout, 'data')) as [Buffer]
   return { launcher, program: Number(line), output: () => readFileSync(join(root, 'heard'), 'utf8') }
 }
@@ -84,6 +85,18 @@ async function ended(processId: number): Promise<void> {
     await new Promise((wake) => setTimeout(wake, 20))
   }
 }
+
+test('SIGUSR1 opens a debugger neither in the launcher nor in the program', async () => {
+  const { launcher, program, output } = await started('pipe')
+  const errors = text(launcher.stderr)
+  launcher.kill('SIGUSR1')
+  process.kill(program, 'SIGUSR1')
+  launcher.kill('SIGHUP')
+  await expect.poll(output).toContain('SIGHUP')
+  launcher.kill('SIGTERM')
+  expect(await once(launcher, 'exit')).toEqual([7, null])
+  expect(await errors).toBe('')
+})
 
 test('a signal to the launcher reaches the program, and its exit code comes back', async () => {
   const { launcher, output } = await started()

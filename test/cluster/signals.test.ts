@@ -77,6 +77,19 @@ test('SIGHUP and SIGTSTP are ignored, SIGINT stops the broker in order', async (
   await expect.poll(log).toMatch(/signal=SIGINT.*warren stopped/s)
 })
 
+test('SIGUSR1 opens no debugger, and the broker keeps running', async () => {
+  const { starter, broker, log } = await started([process.execPath, 'packages/server/src/main.ts'])
+  let errors = ''
+  starter.stderr?.on('data', (chunk: Buffer) => {
+    errors += chunk.toString()
+  })
+  process.kill(broker, 'SIGUSR1')
+  starter.kill('SIGTERM')
+  expect(await once(starter, 'close')).toEqual([0, null])
+  expect(log()).toContain('warren stopped')
+  expect(errors).not.toMatch(/debugger|inspector/i)
+})
+
 test.each([
   ['the launcher', 'SIGKILL', LAUNCHER],
   ['npm', 'SIGTERM', NPX],

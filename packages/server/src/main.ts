@@ -2,7 +2,8 @@
 import { withFastImports } from './process/source-imports.ts'
 
 // As in RabbitMQ, a closed terminal, Ctrl-Z or a log rotation script neither stops nor suspends the broker.
-for (const signal of ['SIGHUP', 'SIGTSTP'] as const) process.on(signal, () => undefined)
+// Without a listener, SIGUSR1 opens the debugger of Node.js, through which any local user could run code in the node.
+for (const signal of ['SIGHUP', 'SIGTSTP', 'SIGUSR1'] as const) process.on(signal, () => undefined)
 
 await withFastImports(async () => {
   const { ADDITIONAL_NODE_FLAG } = await import('./group/group-messages.ts')
