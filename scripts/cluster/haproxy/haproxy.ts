@@ -127,7 +127,7 @@ function variant(
   const waiting = [...nodes]
   const lines = config.split('\n').flatMap((line) => {
     if (line.includes('bind *:5672')) return [`  bind 127.0.0.1:${ports.amqp}`]
-    if (line.includes('bind *:8100')) return [`  bind 127.0.0.1:${ports.statistics}`]
+    if (line.includes('bind 127.0.0.1:8100')) return [`  bind 127.0.0.1:${ports.statistics}`]
     const server = /^ {2}server (\S+) \S+ (.*)$/.exec(line)
     if (server === null) return [line]
     const node = waiting.shift() // A smaller cluster has fewer nodes.
