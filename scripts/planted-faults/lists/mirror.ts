@@ -327,6 +327,13 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     file: 'packages/queue/src/queue-machine.ts',
     original: '.filter((index) => index <= last)',
     faulty: '',
+    test: 'packages/broker/src/queues/leader/pump/sliced-work.test.ts',
+  },
+  {
+    name: 'mirror/purge-ignores-the-counted-range',
+    file: 'packages/broker/src/queues/leader/leader-queue.ts',
+    original: 'this.#queue.purge(done, range)',
+    faulty: 'this.#queue.purge(done, undefined)',
     test: 'test/sim/mirror.test.ts',
   },
   {

@@ -143,6 +143,25 @@ test.for(ORDERS)('a purge of a range spares later messages and those that were u
   expect(sink.seen.toSorted()).toEqual(['held*', 'new'])
 })
 
+test('a purge of a range takes no later message in place of a consumed one', async () => {
+  const cluster = await QueueCluster.open('a')
+  const uid = await cluster.declare('q', 'a')
+  const queue = cluster.handle('a', uid)
+  for (const text of ['old1', 'old2']) cluster.publish('a', [queue], text)
+  await cluster.quiet()
+  const { operator } = cluster.node('a').directory.localQueue(uid)
+  const range = operator.waitingRange()
+  queue.settle((await cluster.take(queue)).index, 'ack')
+  cluster.publish('a', [queue], 'new')
+  await cluster.quiet()
+
+  operator.purgeRange(range, () => {})
+  const sink = new TestSink()
+  consume(queue, sink)
+  await cluster.quiet()
+  expect(sink.seen).toEqual(['new'])
+})
+
 test('a purge of a range drops its delayed messages, but no later ones', async () => {
   const cluster = await QueueCluster.open('a')
   const uid = await cluster.declare('q', 'a', {
