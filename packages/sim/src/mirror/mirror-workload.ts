@@ -1,8 +1,8 @@
 /** The random actions of clients and operators. A node's clients start when it serves and end with its application. */
 
-import { handleOf } from '@warren/broker'
+import { handleOf, type LocalQueue } from '@warren/broker'
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
-import type { ExchangeName, NodeId, PolicyName, QueueName, RoutingKey, VhostName } from '@warren/kernel'
+import type { ExchangeName, NodeId, PolicyName, QueueName, QueueUid, RoutingKey, VhostName } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import type { ClusterFaults } from '../cluster/cluster-faults.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
@@ -205,28 +205,38 @@ export class MirrorWorkload {
       if (this.#dependencies.sent === undefined) purge(application, record, this.#dependencies)
     } else if (choice < 97) {
       this.#endRetryDelays(application, record)
-    } else if (choice < 99 && this.#dependencies.sent === undefined) {
-      this.#purgeCounted(application, record)
+    } else if (this.#dependencies.sent === undefined) {
+      this.#purgeCounted()
     }
   }
 
-  /** An operator counts the messages at the queue's leader, and purges them later at whichever node leads it then. */
-  #purgeCounted({ directory }: SimBroker, { uid, name }: QueueRecord): void {
-    const queue = directory.localQueue(uid)
-    if (queue === undefined || queue.isClosed) return
+  /** An operator counts the messages of the longest queue, and purges them later at whichever node leads it then. */
+  #purgeCounted(): void {
+    const open = [...this.#metadata.committed.queues()].flatMap(({ uid }) => this.#openAtLeader(uid) ?? [])
+    const [queue] = open.sort((one, other) => other.readyCount - one.readyCount)
+    if (queue === undefined) return
     const range = queue.operator.waitingRange()
-    const { lastIndex } = queue
-    this.#world.schedule(this.#world.between(0, OPERATOR_MS_MAX), () => {
-      const leaderId = this.#metadata.committed.queueByUid(uid)?.leader
-      const leader = this.#nodes()
-        .find(({ id }) => id === leaderId)
-        ?.application?.directory.localQueue(uid)
-      if (leader === undefined || leader.isClosed || this.#isOver) return
+    const {
+      uid,
+      lastIndex,
+      record: { name },
+    } = queue
+    this.#world.schedule(this.#world.between(0, CHANGE_MS_MAX), () => {
+      const leader = this.#openAtLeader(uid)
+      if (leader === undefined || this.#isOver) return
       this.#world.note('purge counted', name, lastIndex)
       const ledger = this.#dependencies.ledger.queue(uid)
       ledger.countedIndex = Math.max(ledger.countedIndex, lastIndex)
       leader.operator.purgeRange(range, () => {})
     })
+  }
+
+  /** Wakes no queue, so that idle queues still fall asleep. */
+  #openAtLeader(uid: QueueUid): LocalQueue | undefined {
+    const leaderId = this.#metadata.committed.queueByUid(uid)?.leader
+    const directory = this.#nodes().find(({ id }) => id === leaderId)?.application?.directory
+    const queue = directory?.dormant.find(uid) === undefined ? directory?.localQueue(uid) : undefined
+    return queue?.isClosed === false ? queue : undefined
   }
 
   /** An operator ends the retry delays at the queue's leader. */
