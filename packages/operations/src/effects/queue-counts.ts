@@ -16,9 +16,13 @@ export function countsOf(place: Place, queues: readonly QueueRecord[]): Promise<
 }
 
 /** `fate` completes "the number of messages that the queue": `loses`. */
-export function unknownCount({ app }: Place, queue: QueueRecord, fate: string): UnknownEffect {
+export function unknownCount(
+  { app }: Place,
+  queue: QueueRecord,
+  fate: string,
+  last = app.lastSizes.get(queue.uid),
+): UnknownEffect {
   const object = queueObject(queue)
-  const last = app.lastSizes.get(queue.uid)
   const earlier = last === undefined ? '' : `; it had ${last.messages} at ${new Date(last.measured_at).toISOString()}`
   const text = `the number of messages that ${objectText(object)} ${fate}, because its leader is down or did not respond${earlier}`
   return { object, text }

@@ -1,5 +1,7 @@
 /** The effects of deleting queues. */
 import { isTransactionQueue, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
+import { lastKnownSizes } from '../findings/unavailable-queues.ts'
+import type { LastKnownSize } from '../node/last-sizes.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
@@ -12,16 +14,24 @@ export type QueueDeletion = { readonly queue: QueueRecord; readonly cause?: stri
 export async function deletionEffects(place: Place, deletions: readonly QueueDeletion[]): Promise<FoundEffects> {
   const queues = deletions.map(({ queue }) => queue)
   const counts = await countsOf(place, queues)
-  return joinedEffects(deletions.map((deletion) => effectsOfOne(place, deletion, counts.get(deletion.queue.uid))))
+  const lastSizes = await lastKnownSizes(place, queues) // Another node may have measured a queue that is down.
+  return joinedEffects(
+    deletions.map((one) => effectsOfOne(place, one, counts.get(one.queue.uid), lastSizes.get(one.queue.uid))),
+  )
 }
 
-function effectsOfOne(place: Place, { queue, cause }: QueueDeletion, numbers?: StatisticsJson): FoundEffects {
+function effectsOfOne(
+  place: Place,
+  { queue, cause }: QueueDeletion,
+  numbers?: StatisticsJson,
+  last?: LastKnownSize,
+): FoundEffects {
   const object = queueObject(queue)
   // An internal queue matters to an operator only if it has messages.
   const objects: ObjectEffect[] = roleOf(queue.name).isInternal
     ? []
     : [{ object, change: 'deleted', reason: cause ?? '' }]
-  if (numbers === undefined) return { objects, unknown: [unknownCount(place, queue, 'loses')] }
+  if (numbers === undefined) return { objects, unknown: [unknownCount(place, queue, 'loses', last)] }
 
   const { messagesUnacknowledged: unacknowledged, consumers } = numbers
   const reason = cause ?? ownCause(queue)
