@@ -1,6 +1,6 @@
 /** The effects of deleting queues. */
 import { isTransactionQueue, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
-import { lastKnownSizes } from '../findings/unavailable-queues.ts'
+import { lastKnownSizes } from '../cluster/last-known-sizes.ts'
 import type { LastKnownSize } from '../node/last-sizes.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
