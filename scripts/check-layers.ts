@@ -19,6 +19,8 @@ const SECOND_ENTRY_POINTS = new Set([
   '@warren/broker/transactions',
   '@warren/config/plugins',
   '@warren/config/service',
+  '@warren/fakes/heap',
+  '@warren/fakes/ledger',
   '@warren/rpc/client',
   '@warren/operations/types',
   '@warren/server/lifecycle',

@@ -55,7 +55,7 @@ const AFTER_NODE_20 = {
   allowedIn: /^packages\/console\//,
 }
 /** The source of the product, in which a class name has one meaning. */
-const PRODUCT_SOURCE = /^packages\/(?!sim\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
+const PRODUCT_SOURCE = /^packages\/(?!sim\/|fakes\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
 const ALLOCATIONS_FILE = 'scripts/allocations.json'
 

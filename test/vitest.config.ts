@@ -20,7 +20,7 @@ const MOCKING = globSync(UNIT, { cwd: root }).filter((file) =>
 /** These measure the heap or count open sockets, which depend on what other test files have left in the process. */
 const MEASURING = [
   'packages/broker/src/queues/directory/freed-queues.test.ts',
-  'packages/testkit/src/heap/retained-objects.test.ts',
+  'packages/fakes/src/heap/retained-objects.test.ts',
   'packages/session/src/route-sweeper.test.ts',
   'packages/mqtt/src/heap-charges.test.ts',
   'packages/server/src/{application/{alarm-release,memory-by-use,resource-monitor},embedded/start-broker}.test.ts',

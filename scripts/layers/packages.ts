@@ -245,9 +245,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'stream-protocol',
       'server/lifecycle',
       'server/removal',
-      'testkit/fakes',
-      'testkit/heap',
-      'testkit/ledger',
+      'fakes',
       'streams',
       'salvage',
       'standby',
@@ -255,7 +253,8 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
       'transactions',
     ],
   },
-  testkit: { traits: [], imports: ['kernel', 'codec', 'storage', 'rpc', 'server'] },
+  fakes: { traits: [], imports: ['kernel', 'storage'] },
+  testkit: { traits: [], imports: ['fakes', 'kernel', 'codec', 'storage', 'rpc', 'server'] },
 }
 
 /** The folders of `broker/src/queues/`. Each may import only from those before it. */

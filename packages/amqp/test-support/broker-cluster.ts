@@ -1,9 +1,9 @@
 /** A `SteppedCluster` with AMQP 0-9-1 clients, users and a check of the memory accounts. */
 import type { BackendStep } from '@warren/auth'
 import type { Span } from '@warren/broker'
+import { MemoryDisk } from '@warren/fakes'
 import type { UserName, VhostName } from '@warren/kernel'
 import { decompress } from '@warren/platform'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '../../session/src/node/broker-config.ts'
 import { SteppedCluster, type SteppedNode } from '../../sim/test-support/stepped-cluster.ts'
 import { AMQP_0_9_1 } from '../src/index.ts'

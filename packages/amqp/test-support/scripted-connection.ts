@@ -1,6 +1,6 @@
 /** An AMQP 0-9-1 client of a broker with a scripted metadata service. */
 
-import { fake } from '@warren/testkit/fakes'
+import { fake } from '@warren/fakes'
 import { startBroker } from '../../session/test-support/scripted-broker.ts'
 import { AMQP_0_9_1 } from '../src/index.ts'
 import { type LoginOptions, TestClient } from './test-client.ts'

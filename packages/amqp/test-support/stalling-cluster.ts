@@ -1,8 +1,8 @@
 /** Three nodes, of which c leads the queue `q`, and the stages of a stall as the brokers see them. */
 import { type PlainTable, plainToTable } from '@warren/codec'
+import { fake } from '@warren/fakes'
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import { fake } from '@warren/testkit/fakes'
 import { BrokerCluster } from './broker-cluster.ts'
 import { consumeOf, type LoginOptions, type TestClient } from './test-client.ts'
 

@@ -1,7 +1,7 @@
 /** A client's end of a connection in memory. What the broker writes is kept as bytes; closing is seen a step later. */
 
 import type { TransportFacts } from '@warren/broker'
-import type { ManualTime } from '@warren/testkit/fakes'
+import type { ManualTime } from '@warren/fakes'
 import type { Transport } from '../../session/src/transport/transport.ts'
 
 export class TestTransport implements Transport {

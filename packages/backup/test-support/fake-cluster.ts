@@ -1,6 +1,6 @@
 // The cluster as a backup or a restore sees it. The test scripts the answers of the nodes.
 import { crc32 } from 'node:zlib'
-import { fake, ManualTime } from '@warren/testkit/fakes'
+import { fake, ManualTime } from '@warren/fakes'
 import type { BackupService } from '../src/index.ts'
 
 export function answered(value: unknown) {

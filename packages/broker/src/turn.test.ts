@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { SLICE_UNITS, WORK, WorkSource } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SCHEDULED_OUTBOXES_MAX, Turn, type TurnMember } from './turn.ts'
 

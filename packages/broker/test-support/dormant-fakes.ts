@@ -1,7 +1,7 @@
 /** The services of a node for tests of one `DormantQueue`, without a cluster. */
 
+import type { Fake } from '@warren/fakes'
 import { RefusalRecorder } from '@warren/kernel'
-import type { Fake } from '@warren/testkit/fakes'
 import type { DormantDependencies } from '../src/queues/leader/dormant-queue.ts'
 import type { Note } from '../src/queues/records/notes/note-kinds.ts'
 import { NodeCounts } from '../src/statistics/node-counts.ts'

@@ -10,6 +10,7 @@ import {
   type PlainTable,
   plainToTable,
 } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import {
   assert,
   type LogIndex,
@@ -23,7 +24,6 @@ import {
 } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { SteppedCluster, type SteppedNode, type SteppedOptions } from '../../sim/test-support/stepped-cluster.ts'
 import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'

@@ -1,8 +1,9 @@
 /** The `StandbyReplicas` of node `C`, with one queue that `A` leads. The test plays the leader, the log and the metadata. */
+
+import { fake, ManualTime } from '@warren/fakes'
 import type { LogIndex, NodeId } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
-import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { Note } from '../src/queues/records/notes/note-kinds.ts'
 import { readReceived } from '../src/queues/records/notes/standby-notes.ts'
 import * as mirror from '../src/queues/records/wire/mirror-codec.ts'

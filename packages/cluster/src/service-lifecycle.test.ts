@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { fail, SeededRandom } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { MemoryDiskStore } from '../test-support/memory-disk-store.ts'
 import { HEARTBEAT_SETTINGS, peerOf, recordedLog } from '../test-support/scripted-node.ts'

@@ -1,6 +1,7 @@
 /** A Raft store that survives the crash of its node, and forgets what was not synced by then. */
+
+import type { ManualTime } from '@warren/fakes'
 import type { DiskDone } from '@warren/kernel'
-import type { ManualTime } from '@warren/testkit/fakes'
 import { BLANK_RECOVERY, type RaftEntry, type RaftRecovery, type RaftStore } from '../src/index.ts'
 
 const SYNC_MS = 2

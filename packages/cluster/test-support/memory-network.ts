@@ -1,6 +1,7 @@
 /** Control lanes between nodes of one test: in order; nodes can be closed, links can be cut both or one way. */
+
+import type { ManualTime } from '@warren/fakes'
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
-import type { ManualTime } from '@warren/testkit/fakes'
 import type {
   Answer,
   AskError,

@@ -3,10 +3,11 @@
  * default the node is `a`, and it leads the running disc nodes `a`, `b` and `c`. They are at index 10 of term 2, in
  * lineage 5, which began at index 4. `a` reaches both peers, and their heartbeats list no reachable nodes.
  */
+
+import { type Fake, fake, ManualTime } from '@warren/fakes'
 import { fail, type LogFields, type NodeId, ok, present, type Result, SILENT_LOG } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type MemberRecord, type Metadata } from '@warren/model'
 import type { ConfigurationChange, RaftNode } from '@warren/raft'
-import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { MetadataReplica } from '../src/consensus/metadata-replica.ts'
 import { makeClusterHost } from '../src/host/cluster-host.ts'

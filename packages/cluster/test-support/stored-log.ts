@@ -1,9 +1,9 @@
 /** Builds the contents of a Raft store. All entries have the term 1. */
 
+import { fake } from '@warren/fakes'
 import { present } from '@warren/kernel'
 import { type Command, encodeProposal, Metadata } from '@warren/model'
 import type { Entry } from '@warren/raft'
-import { fake } from '@warren/testkit/fakes'
 import { foundCluster } from '../src/consensus/found-cluster.ts'
 import { endOfHistory } from '../src/consensus/recovered-node.ts'
 import { peerOf } from './scripted-node.ts'

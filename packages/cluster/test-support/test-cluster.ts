@@ -1,4 +1,6 @@
 /** Nodes of one test over the memory network, with the life that the server gives them: found, join, start, stop, crash. */
+
+import { ManualTime } from '@warren/fakes'
 import {
   type Incarnation,
   type Lineage,
@@ -10,7 +12,6 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import type { Command, MemberRole, MetadataEvent } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import {
   type Alarm,
   BLANK_RECOVERY,

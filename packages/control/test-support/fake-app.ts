@@ -12,6 +12,7 @@ import type {
   QueueStatistics,
 } from '@warren/broker'
 import type { ForgetError, Unavailable } from '@warren/cluster'
+import { fake } from '@warren/fakes'
 import {
   fail,
   type Incarnation,
@@ -34,7 +35,6 @@ import {
 import { type AppControl, Jobs, LastSizes, type LeaderStatistics, TakenMessages } from '@warren/operations'
 import type { Json } from '@warren/rpc'
 import type { CarriedReport, ShovelStatus } from '@warren/shovel'
-import { fake } from '@warren/testkit/fakes'
 import { BACKGROUND_TIMERS } from '../../platform/src/node-clock.ts'
 
 export const NAMES = { a: 'rabbit@a' as NodeName, b: 'rabbit@b' as NodeName, c: 'rabbit@c' as NodeName }

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { DisconnectHistory } from './disconnect-history.ts'
 

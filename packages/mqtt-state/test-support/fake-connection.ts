@@ -1,8 +1,8 @@
 /** One `MqttClient` of a `FakeNode`, with fakes of its protocol, its session and the node's MQTT services. */
 
+import { fake } from '@warren/fakes'
 import { type LogIndex, present } from '@warren/kernel'
 import { Grants } from '@warren/session'
-import { fake } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import { OfferedMessage } from '../src/delivery/offered-message.ts'
 import { DeliveryTotals } from '../src/delivery/outbound.ts'

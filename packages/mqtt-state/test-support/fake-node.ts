@@ -3,11 +3,11 @@
 import { type ConsumeOptions, type LocalQueue, type QueueDirectory, Turn } from '@warren/broker'
 import type { MetadataAccess, RequestDone, Unavailable } from '@warren/cluster'
 import { ByteWriter, beginMqttExtension, EXTENSION_MQTT, encodeContent, endExtension, topicToKey } from '@warren/codec'
+import { type Fake, fake, ManualTime } from '@warren/fakes'
 import type { QueueName, VhostName } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
 import type { Account } from '@warren/resources'
 import { type BrokerContext, DEFAULT_BROKER_CONFIG } from '@warren/session'
-import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 
 export const SPACE = { vhost: '/', exchange: 'amq.topic', isSparkplug: false }

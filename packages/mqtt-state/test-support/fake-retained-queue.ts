@@ -10,8 +10,8 @@ import {
   endExtension,
   plainToTable,
 } from '@warren/codec'
+import { type Fake, ManualTime } from '@warren/fakes'
 import { type QueueName, Scheduler, type VhostName } from '@warren/kernel'
-import { type Fake, ManualTime } from '@warren/testkit/fakes'
 import { topology } from '../../auth/test-support/permissions.ts'
 import { EXPIRES_AT_HEADER } from '../src/leader/retained-index.ts'
 

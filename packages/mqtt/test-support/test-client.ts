@@ -1,6 +1,6 @@
 /** An MQTT client of an in-memory broker. `mqtt-packet` encodes and decodes its packets. */
 
-import { fake } from '@warren/testkit/fakes'
+import { fake } from '@warren/fakes'
 import mqttPacket, { type IConnectPacket, type IPublishPacket, type ISubscription, type Packet } from 'mqtt-packet'
 import { expect } from 'vitest'
 import { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'

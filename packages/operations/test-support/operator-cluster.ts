@@ -5,6 +5,7 @@
 import { IDLE_STATISTICS } from '@warren/broker'
 import type { Unavailable } from '@warren/cluster'
 import { plainToTable } from '@warren/codec'
+import { type Fake, fake } from '@warren/fakes'
 import {
   fail,
   type LogFields,
@@ -27,7 +28,6 @@ import {
   type QueueRecord,
   validateCommand,
 } from '@warren/model'
-import { type Fake, fake } from '@warren/testkit/fakes'
 import { expect } from 'vitest'
 import { Activity } from '../src/node/activity.ts'
 import { LastSizes } from '../src/node/last-sizes.ts'

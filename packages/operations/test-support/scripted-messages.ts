@@ -11,8 +11,8 @@ import type {
   StreamStatus,
 } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, encodeContent, type PlainTable, plainToTable } from '@warren/codec'
+import { type Fake, fake } from '@warren/fakes'
 import { ok, type QueueName, type VhostName } from '@warren/kernel'
-import { type Fake, fake } from '@warren/testkit/fakes'
 import { onTestFinished, vi } from 'vitest'
 import { simpleEntry } from '../../streams/test-support/stream-fakes.ts'
 import type { AppControl } from '../src/node/node-control.ts'

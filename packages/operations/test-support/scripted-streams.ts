@@ -2,9 +2,9 @@
 
 import type { GroupRequest, OffsetSpec, QueueHandle, StreamDone, StreamStatus, StreamTracking } from '@warren/broker'
 import type { TrackingEntry } from '@warren/codec'
+import { type Fake, fake } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
 import { isStream } from '@warren/model'
-import { type Fake, fake } from '@warren/testkit/fakes'
 import type { Place } from '../src/node/node-control.ts'
 
 /** Holds the offsets from 10 up to `end`. Offset n was written at n seconds. */

@@ -3,7 +3,7 @@
  * of term 1, and its election timeout is exactly 10 ticks.
  */
 
-import { type Fake, fake } from '@warren/testkit/fakes'
+import { type Fake, fake } from '@warren/fakes'
 import type { Configuration } from '../src/protocol/configuration.ts'
 import type { Entry, Message } from '../src/protocol/message.ts'
 import { RaftNode } from '../src/raft-node.ts'

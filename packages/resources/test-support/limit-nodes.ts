@@ -1,8 +1,8 @@
 /** Nodes that share limits and answer each other's usage requests when time passes. */
 import type { MetadataAccess, RequestDone, RequestHandler } from '@warren/cluster'
+import { fake, ManualTime } from '@warren/fakes'
 import { fail, type NodeId } from '@warren/kernel'
 import { USER_LIMITS, VHOST_LIMITS } from '@warren/model'
-import { fake, ManualTime } from '@warren/testkit/fakes'
 import { type LimitOwner, LimitTable } from '../src/limits/limit-table.ts'
 
 export const VHOST: LimitOwner = { kind: 'vhost', name: '/' }

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk, writeMessage } from '@warren/fakes'
 import { type QueueUid, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
-import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SalvageStore } from './files/salvage-store.ts'
 import { moveMessages } from './move-messages.ts'

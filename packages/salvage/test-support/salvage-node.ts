@@ -2,6 +2,7 @@
 import { crc32 } from 'node:zlib'
 import type { ConfirmParts } from '@warren/broker'
 import type { EventsListener } from '@warren/cluster'
+import { fake, ManualTime, MemoryDisk } from '@warren/fakes'
 import {
   fail,
   MessageRef,
@@ -15,7 +16,6 @@ import {
   type VhostName,
 } from '@warren/kernel'
 import type { MetadataEvent, QueueRecord } from '@warren/model'
-import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { headAndContent } from '../../broker/test-support/wire-records.ts'
 import { CopyRegistry } from '../src/copies/copy-registry.ts'
 import type { SalvagerOptions } from '../src/file-attempts.ts'

@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { Alarms } from './node/alarms.ts'
 import { VhostPressure } from './vhost-pressure.ts'

@@ -1,8 +1,8 @@
 /** What every protocol must show about the node's memory. The cluster checks that closed connections release all of it. */
 import { plainToTable } from '@warren/codec'
+import { fake } from '@warren/fakes'
 import { present } from '@warren/kernel'
 import type { Command } from '@warren/model'
-import { fake } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import type { ScenarioClient, ScenarioDriver } from './scenario-driver.ts'

@@ -1,8 +1,8 @@
 /** Every protocol records each nack, drop and close once, on one node, with its true cause. */
 import { type PlainTable, plainToTable } from '@warren/codec'
+import { fake } from '@warren/fakes'
 import { type Incarnation, type NodeId, present } from '@warren/kernel'
 import { type Command, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
-import { fake } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { HOLDS_MS } from '../../amqp/test-support/async-backend.ts'
 import type { ScenarioDriver, ScenarioLogin } from './scenario-driver.ts'

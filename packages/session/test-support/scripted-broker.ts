@@ -1,9 +1,9 @@
 /** A real broker with real queues on a scripted metadata service. It starts much faster than a cluster. */
 import { crc32 } from 'node:zlib'
 import { contentRoutingKey, copyBody, tableToPlain } from '@warren/codec'
+import { fake, ManualTime, MemoryDisk } from '@warren/fakes'
 import { type LogFields, type NodeId, type NodeName, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog } from '@warren/storage'
-import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { Broker } from '../src/broker.ts'
 import { DEFAULT_BROKER_CONFIG } from '../src/node/broker-config.ts'
 import { type ClientOptions, ScriptedClient } from './scripted-client.ts'

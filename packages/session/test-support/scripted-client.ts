@@ -1,7 +1,7 @@
 /** A protocol that records the calls to its transport and its sinks. Errors are recorded as they are. */
 import { contentBitsOffset, type PlainTable, PUBLISH_MANDATORY, plainToTable } from '@warren/codec'
+import { type Fake, fake } from '@warren/fakes'
 import { present } from '@warren/kernel'
-import { type Fake, fake } from '@warren/testkit/fakes'
 import type { Broker } from '../src/broker.ts'
 import type { OpenConnection } from '../src/client-connection.ts'
 import type { ProtocolFacts } from '../src/connection-sink.ts'

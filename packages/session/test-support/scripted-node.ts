@@ -7,6 +7,7 @@ import { Authenticator, FailedLogins, UNRESTRICTED } from '@warren/auth'
 import { type ConfirmParts, type QueueHandle, RouteCache, Turn } from '@warren/broker'
 import type { MetadataAccess, ProposeDone, Unavailable } from '@warren/cluster'
 import { ByteWriter, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
+import { type Fake, fake, ManualTime } from '@warren/fakes'
 import {
   fail,
   type Log,
@@ -21,7 +22,6 @@ import {
 import { type Command, delayOf, FEATURE_FLAG_NAMES, Metadata, type QueueRecord } from '@warren/model'
 import { ConnectionLimiter, type FlowGate, NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
-import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import type { Broker } from '../src/broker.ts'
 import { OpenConnection } from '../src/client-connection.ts'
 import type { BrokerContext } from '../src/index.ts'

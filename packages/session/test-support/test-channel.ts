@@ -12,8 +12,8 @@ import {
   extensionKind,
   plainToTable,
 } from '@warren/codec'
+import { fake } from '@warren/fakes'
 import type { Incarnation, NodeId } from '@warren/kernel'
-import { fake } from '@warren/testkit/fakes'
 import type { BrokerCluster } from '../../amqp/test-support/broker-cluster.ts'
 import type {
   ClientConnection,

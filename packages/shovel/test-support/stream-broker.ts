@@ -14,8 +14,8 @@ import {
   PROTOCOL_HEADER,
   tableLookup,
 } from '@warren/codec'
+import type { ManualTime } from '@warren/fakes'
 import { assert, type Random } from '@warren/kernel'
-import type { ManualTime } from '@warren/testkit/fakes'
 import type { ByteStream, Dialer, StreamOwner } from '../src/client/byte-stream.ts'
 import { STREAM_OFFSET } from '../src/client/channel-calls.ts'
 import { CARRYING } from '../src/client/client-connection.ts'

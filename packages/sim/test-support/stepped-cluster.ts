@@ -4,6 +4,7 @@
  */
 import { crc32 } from 'node:zlib'
 import type { QueueDirectory, Turn } from '@warren/broker'
+import { fake, ManualTime, MemoryDisk } from '@warren/fakes'
 import {
   type Clock,
   type Incarnation,
@@ -20,7 +21,6 @@ import type { CoreOptions } from '@warren/server/lifecycle'
 import { type Broker, type BrokerOptions, DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
-import { fake, ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import type { LaneNetwork, LanePort } from '../src/cluster/lane-network.ts'
 import { found } from '../src/cluster/node-installation.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../src/cluster/sim-cluster.ts'

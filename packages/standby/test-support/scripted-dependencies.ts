@@ -1,9 +1,9 @@
 /** The dependencies of one part of `Standby` on the node `a`. The test answers its requests, proposals and barriers. */
 
 import type { MetadataAccess, ProposeDone, RequestDone, RequestHandler } from '@warren/cluster'
+import { type Fake, ManualTime } from '@warren/fakes'
 import { fail, type NodeId, ok, present } from '@warren/kernel'
 import type { Command, Metadata } from '@warren/model'
-import { type Fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { Dependencies } from '../src/interfaces/dependencies.ts'
 

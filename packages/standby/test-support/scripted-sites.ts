@@ -10,9 +10,9 @@ import type {
   RequestHandler,
   Unavailable,
 } from '@warren/cluster'
+import { fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/fakes'
 import { fail, type Incarnation, type NodeId, ok, present, type Result, SILENT_LOG } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, Metadata } from '@warren/model'
-import { fake, ManualTime, MemoryDisk, promisesSettled } from '@warren/testkit/fakes'
 import { addMember, currentNodeUp, declareQueue } from '../../model/src/metadata.arbitrary.ts'
 import { Standby } from '../src/index.ts'
 

@@ -1,7 +1,7 @@
 import { plainToTable } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES as featureFlags, isStream, Metadata } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { addSuperStreamPartitions, createSuperStream } from './super-stream-creation.ts'
 

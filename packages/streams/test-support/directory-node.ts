@@ -1,8 +1,8 @@
 /** The streams of node a, with real logs. The test plays the metadata and the other nodes. */
 import { Turn } from '@warren/broker'
+import { fake, MemoryDisk } from '@warren/fakes'
 import { type NodeId, present, RefusalRecorder } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { fake, MemoryDisk } from '@warren/testkit/fakes'
 import { type Envelope, readEnvelope, writeEnvelope } from '../src/protocol/stream-messages.ts'
 import { StreamDirectory } from '../src/stream-directory.ts'
 import { openStreamStorage } from '../src/stream-storage.ts'

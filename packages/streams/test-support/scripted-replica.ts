@@ -1,5 +1,5 @@
 import { chunkEndOffset } from '@warren/codec'
-import type { Fake } from '@warren/testkit/fakes'
+import type { Fake } from '@warren/fakes'
 import type { LocalReplica } from '../src/replica/local-replica.ts'
 
 /** Stands in for a `LocalReplica` whose chunks are all committed. It counts the readers and batches that are in use. */

@@ -2,8 +2,8 @@
 import { Sections } from '@warren/amqp10-codec'
 import type { ChunkReader, Stream, StreamDone } from '@warren/broker'
 import { chunkBytes, EntryCursor, type PlainTable } from '@warren/codec'
+import type { MemoryDisk } from '@warren/fakes'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import type { MemoryDisk } from '@warren/testkit/fakes'
 import { QueueCluster, TestTracker } from '../../broker/test-support/queue-cluster.ts'
 import { simpleEntry } from './stream-fakes.ts'
 

@@ -5,15 +5,15 @@ import type { ChunkListener, Stream } from '@warren/broker'
 import { SlowPeers } from '@warren/broker'
 import type { ProposeDone } from '@warren/cluster'
 import { ChunkBuilder, chunkBytes, chunkEndOffset, EntryCursor, type TrackingEntry } from '@warren/codec'
+import { type Fake, fake, ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES, type QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
-import { type Fake, fake, ManualTime } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { StreamNetwork } from '../src/protocol/stream-network.ts'
 import { DEFAULT_STREAM_LIMITS } from '../src/replica/stream-node.ts'
 
-export { promisesSettled } from '@warren/testkit/fakes'
+export { promisesSettled } from '@warren/fakes'
 
 export function simpleEntry(message: string | Buffer): Buffer {
   const entry = Buffer.concat([Buffer.alloc(4), Buffer.from(message)])

@@ -3,6 +3,7 @@
 import type { ConfirmParts, QueueHandle } from '@warren/broker'
 import { Turn } from '@warren/broker'
 import type { CommitQueue, Demand } from '@warren/broker/transactions'
+import { fake, ManualTime } from '@warren/fakes'
 import {
   type Clock,
   fail,
@@ -17,7 +18,6 @@ import {
 } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
-import { fake, ManualTime } from '@warren/testkit/fakes'
 import { expect } from 'vitest'
 import { Admission } from '../../broker/src/queues/leader/admission.ts'
 import { bodyOf, messageOf } from '../../broker/test-support/fake-nodes/test-message.ts'

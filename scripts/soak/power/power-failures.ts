@@ -4,10 +4,10 @@ import { mkdtempSync, readdirSync, rmSync, statSync, symlinkSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RestartLedger } from '@warren/fakes/ledger'
 import { present, SeededRandom } from '@warren/kernel'
 import { ConfirmedLoad, drain, open } from '@warren/testkit/clients'
 import { Volume } from '@warren/testkit/hardware'
-import { RestartLedger } from '@warren/testkit/ledger'
 import {
   childProcessIds,
   freePort,

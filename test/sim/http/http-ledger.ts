@@ -11,9 +11,10 @@
  * requeued, its token has expired, or its queue's leader has changed since its first delivery, or that leader, a node that
  * has held it or the connection between them has failed.
  */
+
+import { Ledger } from '@warren/fakes/ledger'
 import type { NodeId } from '@warren/kernel'
 import type { FailureHistory, World } from '@warren/sim'
-import { Ledger } from '@warren/testkit/ledger'
 
 /** One time that a program got a message. */
 export interface Delivery {

@@ -1,5 +1,5 @@
 import { ByteWriter, plainToTable } from '@warren/codec'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { chunkOf, messageOf } from '../../test-support/backup-fakes.ts'

@@ -1,5 +1,5 @@
 /** A queue may fall asleep between its seal and the reading of its messages. */
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster } from '../../../broker/test-support/queue-cluster.ts'
 import { NodeSnapshot } from './node-snapshot.ts'

@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/fakes'
 import { COMMIT_QUEUE } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { FakeNotes } from '../../../broker/test-support/queue-fakes.ts'
 import { NodeSnapshot } from './node-snapshot.ts'

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { chunkFirstOffset } from '@warren/codec'
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { chunkOf } from '../../test-support/backup-fakes.ts'
 import { readStream, sealStream } from './stream-backup.ts'

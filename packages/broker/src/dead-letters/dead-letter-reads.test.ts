@@ -1,7 +1,7 @@
+import { ManualTime } from '@warren/fakes'
 import { messageMeta } from '@warren/queue'
 import { NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { DeadLetterContents } from './dead-letter-contents.ts'

@@ -1,6 +1,6 @@
 import { UNRESTRICTED } from '@warren/auth'
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { metadataWithQueue } from '../../test-support/queue-fakes.ts'

@@ -1,6 +1,6 @@
 import { plainToTable } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { writeHead } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { messageOf } from '../../test-support/fake-nodes/test-message.ts'
 import { QueueTraces } from './queue-traces.ts'

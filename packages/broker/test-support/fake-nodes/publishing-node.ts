@@ -1,10 +1,10 @@
 /** One node as the broker's own publishers see it. The test answers each publish and each barrier. */
 import { tableToPlain } from '@warren/codec'
+import { fake, ManualTime } from '@warren/fakes'
 import { MessageRef, RefusalRecorder, Scheduler, SILENT_LOG } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
-import { fake, ManualTime } from '@warren/testkit/fakes'
 import type { ConfirmParts } from '../../src/confirm-parts.ts'
 import type { PublishingDependencies } from '../../src/publishing/internal-publisher.ts'
 import type { Dispatch } from '../../src/publishing/publish-window.ts'

@@ -1,5 +1,6 @@
 /** A `QueueCluster` with one replicated queue, `q`, which writes a line for each record, commit and confirm. */
 import type { PlainTable } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import {
   EPOCH_INDEXES,
   type LogIndex,
@@ -10,7 +11,6 @@ import {
   type QueueUid,
 } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { get, QueueCluster, type QueueNode, TestTracker, VHOST } from '../queue-cluster.ts'
 import { describeIndex, describeMessage, describeRecords } from './describe-records.ts'
 

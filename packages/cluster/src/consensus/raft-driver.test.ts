@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { type Message, RaftNode } from '@warren/raft'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import type { RaftStore } from '../interfaces/raft-store.ts'
 import { MemoryRaftStore } from '../interfaces/raft-store.ts'

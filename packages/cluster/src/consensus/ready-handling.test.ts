@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { RaftDriver } from './raft-driver.ts'
 

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { PeerRequests } from './peer-requests.ts'
 

@@ -1,5 +1,5 @@
+import { areCollected } from '@warren/fakes/heap'
 import type { VhostName } from '@warren/kernel'
-import { areCollected } from '@warren/testkit/heap'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {

@@ -1,7 +1,7 @@
 import { withMqttOrigin } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import type { MessageRef } from '@warren/kernel'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { contentOf, messageOf } from '../../../broker/test-support/queue-fakes.ts'
 import { mqttClientKey, WILL_FENCE_MS, WillFences } from './will-fences.ts'

@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { NO_TTL } from '@warren/kernel'
 import { sizeEstimateOf } from '@warren/session'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { DeliveryTotals, Outbound } from './outbound.ts'
 import { NodeWaitingMessages } from './waiting-messages.ts'

@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { CountingLog } from '../../test-support/counting-log.ts'
 import { FakeAccount, mqttContent } from '../../test-support/fake-node.ts'

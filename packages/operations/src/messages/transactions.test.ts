@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { definedNode, exchange, failure, recordOf, succeeded } from '../../test-support/defined-node.ts'
 import { peeked } from '../../test-support/scripted-messages.ts'

@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { ManualTime } from '@warren/fakes'
 import { ITEM_US, Scheduler, SLICE_UNITS } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { Activity, inSlices, nextSlice } from './activity.ts'
 

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { UNITS_PER_MS, WorkSource, WorkUsage } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { StallRecorder } from './stall-recorder.ts'
 

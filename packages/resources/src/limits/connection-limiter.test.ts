@@ -1,7 +1,7 @@
 import type { RequestDone, RequestHandler } from '@warren/cluster'
+import { ManualTime } from '@warren/fakes'
 import { type NodeId, type NodeName, SeededRandom } from '@warren/kernel'
 import { type Command, FEATURE_FLAG_NAMES as featureFlags, LIMITS_NAME, Metadata, VHOST_LIMITS } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { ConnectionLimiter, type LimitSlot } from './connection-limiter.ts'
 import { LimitTable } from './limit-table.ts'

@@ -1,5 +1,5 @@
+import { ManualTime, MemoryDisk } from '@warren/fakes'
 import { fail, ok, SILENT_LOG } from '@warren/kernel'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { savedCopy } from '../../test-support/saved-copies.ts'
 import { CopyRegistry } from './copy-registry.ts'

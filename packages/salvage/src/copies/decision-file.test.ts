@@ -1,5 +1,5 @@
+import { MemoryDisk } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { savedCopy } from '../../test-support/saved-copies.ts'
 import { DecisionFile } from './decision-file.ts'

@@ -1,5 +1,5 @@
+import { ManualTime, MemoryDisk } from '@warren/fakes'
 import { fail, ok, SILENT_LOG } from '@warren/kernel'
-import { ManualTime, MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { CopyRegistry } from './copy-registry.ts'
 import { SavedMessages } from './saved-messages.ts'

@@ -1,7 +1,7 @@
 import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import { MessageRef, NO_TTL } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {

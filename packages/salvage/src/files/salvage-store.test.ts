@@ -1,5 +1,5 @@
+import { MemoryDisk } from '@warren/fakes'
 import type { NodeId, QueueName, QueueUid, VhostName } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { isRuns } from '../copies/runs.ts'
 import { parseSalvageFileFacts, type SalvageFileFacts } from './salvage-file-facts.ts'

@@ -1,5 +1,5 @@
+import { MemoryDisk } from '@warren/fakes'
 import { MQTT_RETAINED_QUEUE } from '@warren/model'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SalvageNode } from '../../test-support/salvage-node.ts'
 import { MAY_UNDO_DELETION } from '../copies/saved-copy.ts'

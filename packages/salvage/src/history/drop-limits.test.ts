@@ -1,5 +1,5 @@
+import { MemoryDisk } from '@warren/fakes'
 import { REMOVING_POLICY_KEYS } from '@warren/model'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { DROP_LIMIT_KEYS, stricterLimit, withSummedLengths } from './drop-limits.ts'
 import { readLostHistory, sumSharedLimits, writeHistory } from './lost-history.ts'

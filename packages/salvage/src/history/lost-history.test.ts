@@ -1,6 +1,6 @@
+import { MemoryDisk } from '@warren/fakes'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
 

@@ -1,5 +1,5 @@
 // The plan for the records that the model produces. The old site is hare, mole and vole, and wren is promoted.
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import {
   addMember,

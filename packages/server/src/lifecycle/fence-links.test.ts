@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { openFence } from './partition-handler.ts'
 

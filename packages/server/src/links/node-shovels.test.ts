@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { fail, SILENT_LOG } from '@warren/kernel'
 import { SHOVEL_PROGRESS } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { progressSaver } from './node-shovels.ts'
 

@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/fakes'
 import type { FlowGate } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from './confirm-tracker.ts'
 

@@ -1,5 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { describe, expect, test } from 'vitest'
 import { openScripted, STREAM } from '../../test-support/scripted-node.ts'
 

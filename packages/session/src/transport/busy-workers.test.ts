@@ -1,6 +1,7 @@
 /** Workers that do not read their sockets during a job, with real outboxes under the guard. */
+
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { Alarms } from '../node/alarms.ts'
 import { MemoryGuard } from './memory-guard.ts'

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { Alarms } from '../node/alarms.ts'
 import { INPUT_ALLOWANCE_BYTES, MemoryGuard } from './memory-guard.ts'

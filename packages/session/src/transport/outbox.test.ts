@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { Outbox, sizeEstimateOf } from './outbox.ts'
 import {

@@ -1,5 +1,5 @@
 import { Code } from '@warren/amqp10'
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { FakeAmqp10Connection, FakeBasicConnection } from '../../test-support/fake-connections.ts'
 import { addressOf, ONE_QUEUE } from '../carrying/repeats.ts'

@@ -1,6 +1,6 @@
 import { Code, described } from '@warren/amqp10'
 import { symbolValue } from '@warren/amqp10-codec'
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import {
   amqp10Content,

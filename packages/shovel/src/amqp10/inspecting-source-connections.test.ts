@@ -1,7 +1,7 @@
 /** `InspectingSource` with two connections whose requests the broker processes later, and in no common order. */
 import { Code } from '@warren/amqp10'
 import { contentBitsOffset, contentHeaderOffset } from '@warren/codec'
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import {
   annotations,

@@ -1,5 +1,5 @@
 import { HEARTBEAT_FRAME } from '@warren/codec'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { refusal, tune } from '../../test-support/peers/basic-peer.ts'
 import { connectedCarrier, FRAME_MAX, OVERSIZED, REDELIVERED } from '../../test-support/peers/carrier-setup.ts'

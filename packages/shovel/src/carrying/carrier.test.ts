@@ -1,5 +1,5 @@
 import { ByteWriter, encodeContentHeader } from '@warren/codec'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import type { ClientConnection } from '../client/client-connection.ts'
 import type { ConnectionOwner } from '../client/frame-reader.ts'

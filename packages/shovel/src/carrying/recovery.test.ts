@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import type { StreamStart } from '../client/channel-calls.ts'
 import type { Source } from './ends.ts'

@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { contentFrames } from '../../test-support/peers/basic-peer.ts'
 import { StreamCursor, type StreamPosition } from './stream-cursor.ts'

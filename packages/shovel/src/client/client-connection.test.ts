@@ -6,7 +6,7 @@ import {
   encodeMethodFrame,
   type Method,
 } from '@warren/codec'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { type BrokerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
 import { Carrier, type CarrierOptions } from '../carrying/carrier.ts'

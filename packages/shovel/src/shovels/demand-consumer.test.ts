@@ -1,4 +1,4 @@
-import { ManualTime, promisesSettled } from '@warren/testkit/fakes'
+import { ManualTime, promisesSettled } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { track } from '../../test-support/peers/peer-network.ts'
 import { SourceCount } from '../carrying/source-count.ts'

@@ -2,9 +2,10 @@
  * A seeded workload of real shovels, metadata and merges on virtual time. Every message that is published after a shovel
  * has started must arrive (SHOVEL-8, SHOVEL-9, SHOVEL-11, SHOVEL-12). `WARREN_SEEDS` sets the number of seeds.
  */
+
+import { ManualTime } from '@warren/fakes'
 import { SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { SHOVEL } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { Partition } from '../../../model/src/merge/partition.arbitrary.ts'
 import { currentCluster, hare, mole, type Replica } from '../../../model/src/metadata.arbitrary.ts'

@@ -1,6 +1,7 @@
 /** Connects shovels and federation links to scripted brokers, in memory and on virtual time. */
+
+import { ManualTime, promisesSettled } from '@warren/fakes'
 import { assert, SeededRandom, SILENT_LOG } from '@warren/kernel'
-import { ManualTime, promisesSettled } from '@warren/testkit/fakes'
 import { vi } from 'vitest'
 import type { BrokerAddress } from '../../src/addresses/broker-address.ts'
 import type { ByteStream, Dialer, StreamOwner } from '../../src/client/byte-stream.ts'

@@ -9,8 +9,8 @@
  * failure or a leader change on its path has followed the first attempt to forward or delete it.
  */
 
+import { Ledger } from '@warren/fakes/ledger'
 import type { NodeId } from '@warren/kernel'
-import { Ledger } from '@warren/testkit/ledger'
 import type { FailureHistory } from '../checkers/failure-history.ts'
 import type { World } from '../world/world.ts'
 

@@ -2,9 +2,9 @@
  * A write fails, the process restarts, and the power fails later. The data that the restart found must survive that.
  */
 import { crc32 } from 'node:zlib'
+import { ManualTime, writeMessage } from '@warren/fakes'
 import { type Disk, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { MessageLog, RaftLog } from '@warren/storage'
-import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
 

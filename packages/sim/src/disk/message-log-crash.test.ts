@@ -3,6 +3,7 @@
  * against a model that keeps everything. Between lives bits change on the disk: that costs the messages that they were in.
  */
 import { crc32 } from 'node:zlib'
+import { ManualTime, writeMessage } from '@warren/fakes'
 import {
   DiskFullError,
   type Epoch,
@@ -14,7 +15,6 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
-import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
 

@@ -1,8 +1,8 @@
 /** The Raft log on a disk that loses power, or whose process ends while the machine runs on: many seeds, several lives each. */
 import { crc32 } from 'node:zlib'
+import { ManualTime } from '@warren/fakes'
 import { DiskFullError, SeededRandom } from '@warren/kernel'
 import { type RaftEntry, type RaftHardState, RaftLog, type RaftPersist, type RaftSnapshot } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
 

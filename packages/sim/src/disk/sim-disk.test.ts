@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { type DiskFile, SeededRandom } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
 

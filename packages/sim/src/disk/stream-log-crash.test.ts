@@ -4,9 +4,9 @@
  */
 import { crc32 } from 'node:zlib'
 import { ChunkBuilder, chunkBytes, chunkEndIndex, EntryCursor, type TrackingEntry } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { DiskFullError, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { type StreamLog, type StreamReader, type StreamSettings, StreamStore } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from './sim-disk.ts'
 

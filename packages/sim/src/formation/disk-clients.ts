@@ -1,5 +1,5 @@
 /** The publishers and consumers of `DiskRun`, and what their confirms and acknowledgements oblige the cluster to. */
-import { Ledger } from '@warren/testkit/ledger'
+import { Ledger } from '@warren/fakes/ledger'
 import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import { consumeMethod } from '../transactional/service-client.ts'

@@ -1,10 +1,10 @@
 /** Lists the messages in a disk's log and salvage files. It reads a copy of the disk on a separate clock. */
 
 import { copyBody } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { contentStartOf, type NodeId, type Position, SILENT_LOG } from '@warren/kernel'
 import { SalvageStore } from '@warren/salvage'
 import { MessageLog } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { checksum } from '../cluster/checksum.ts'
 import type { SimDisk } from '../disk/sim-disk.ts'
 import { idOf } from '../mirror/checks/message-copy.ts'

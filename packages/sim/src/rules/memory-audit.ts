@@ -4,10 +4,10 @@
  * and queue of the run.
  */
 
+import { areCollected, findRetained } from '@warren/fakes/heap'
 import type { QueueUid } from '@warren/kernel'
 import { MqttService } from '@warren/mqtt-state'
 import type { MemoryUse } from '@warren/resources'
-import { areCollected, findRetained } from '@warren/testkit/heap'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'

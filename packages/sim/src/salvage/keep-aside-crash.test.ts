@@ -1,10 +1,10 @@
 /** Keeping aside on a disk that loses power, or whose process ends: after whichever step, each message is in the log or in a file, and in one of them at the end. */
 import { crc32 } from 'node:zlib'
+import { ManualTime, writeMessage } from '@warren/fakes'
 import { type Disk, type Lineage, type NodeId, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import type { Metadata, QueueRecord } from '@warren/model'
 import { rememberHistory, SalvageStore, saveForSalvage } from '@warren/salvage'
 import { MessageLog, type RecoveredQueues } from '@warren/storage'
-import { ManualTime, writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { SimDisk } from '../disk/sim-disk.ts'
 

@@ -10,9 +10,10 @@
  *    A republished message that the queue refused may arrive at any later time. If faults have delayed the
  *    republishing until the next partition, only the order of that partition's messages is checked.
  */
+
+import { Ledger } from '@warren/fakes/ledger'
 import type { QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import { Ledger } from '@warren/testkit/ledger'
 import type { World } from '../world/world.ts'
 
 /** Names the history that a client is connected to. Each partition starts a new one. */

@@ -1,5 +1,5 @@
+import { promisesSettled } from '@warren/fakes'
 import { SILENT_LOG, UnreadableError } from '@warren/kernel'
-import { promisesSettled } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { scriptedDependencies } from '../../test-support/scripted-dependencies.ts'
 import { LagWriter, readStoredLag } from './lag-file.ts'

@@ -1,4 +1,4 @@
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { scriptedDependencies } from '../../test-support/scripted-dependencies.ts'
 import { CopyVerifier } from './copy-verifier.ts'

@@ -1,4 +1,4 @@
-import { promisesSettled } from '@warren/testkit/fakes'
+import { promisesSettled } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { scriptedDependencies } from '../../test-support/scripted-dependencies.ts'
 import { PAUSE_MS_MAX, SwitchoverDriver } from './switchover-driver.ts'

@@ -1,7 +1,7 @@
 /** The order of writes and syncs that a power loss depends on. The simulator's crash tests check the same at random. */
 import { crc32 } from 'node:zlib'
+import { MemoryDisk, writeMessage } from '@warren/fakes'
 import { type QueueUid, SILENT_LOG } from '@warren/kernel'
-import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { MessageLog } from './message-log.ts'
 

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk, writeMessage } from '@warren/fakes'
 import { type QueueUid, SILENT_LOG } from '@warren/kernel'
-import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { MessageLog } from './message-log.ts'
 

@@ -1,4 +1,4 @@
-import { writeMessage } from '@warren/testkit/fakes'
+import { writeMessage } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { append, flush, maintain, openTestLog, segmentName } from '../../test-support/messages/test-log.ts'
 import { damaged, testSegment } from '../../test-support/messages/test-memory.ts'

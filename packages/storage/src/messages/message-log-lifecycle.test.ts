@@ -1,6 +1,7 @@
 /** The log's accounting, its background work, and its behaviour after a failure and while it closes. */
+
+import { writeMessage } from '@warren/fakes'
 import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
-import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { isPending, nextTurn, RecordingDisk } from '../../test-support/messages/recording-disk.ts'
 import {

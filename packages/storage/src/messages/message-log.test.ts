@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk, writeMessage } from '@warren/fakes'
 import {
   DiskFullError,
   type Epoch,
@@ -8,7 +9,6 @@ import {
   type QueueUid,
   SILENT_LOG,
 } from '@warren/kernel'
-import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { ownerOf } from '../file-header.ts'
 import type { MessageLogOptions } from '../message-log-options.ts'

@@ -1,4 +1,4 @@
-import { writeMessage } from '@warren/testkit/fakes'
+import { writeMessage } from '@warren/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { append, flush, maintain, openTestLog, QUEUE } from '../../test-support/messages/test-log.ts'
 

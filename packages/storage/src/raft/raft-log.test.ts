@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { RaftLog, type RaftPersist } from './raft-log.ts'
 import type { RaftEntry, RaftSnapshot } from './raft-record.ts'

@@ -1,6 +1,7 @@
 // A memory disk that records its calls, and can delay or fail a chosen one.
+
+import { MemoryDisk } from '@warren/fakes'
 import type { DiskDone, DiskFile } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 
 /** The disk completes its calls in promise callbacks, which have all run by the next turn. */
 export function nextTurn(): Promise<void> {

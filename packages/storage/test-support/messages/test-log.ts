@@ -1,7 +1,7 @@
 // A message log with small pages and segments, on a disk that records its calls.
 import { crc32 } from 'node:zlib'
+import { writeMessage } from '@warren/fakes'
 import { type Epoch, type Log, type LogIndex, type Position, type QueueUid, SILENT_LOG } from '@warren/kernel'
-import { writeMessage } from '@warren/testkit/fakes'
 import type { MessageLogOptions } from '../../src/message-log-options.ts'
 import { MessageLog } from '../../src/messages/message-log.ts'
 import { SegmentFiles } from '../../src/messages/segments/segment-files.ts'

@@ -7,6 +7,7 @@
 import { writeFileSync } from 'node:fs'
 import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import {
   EPOCH_INDEXES,
   type Epoch,
@@ -18,7 +19,6 @@ import {
   SeededRandom,
   SILENT_LOG,
 } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { MessageLog } from '../../src/index.ts'
 import { packLog, queuesOf } from './stored-log.ts'
 

@@ -2,7 +2,7 @@
 //
 //   node scripts/bootstrap.js packages/storage/test-support/stored-log/make-summarized.ts FILE
 import { writeFileSync } from 'node:fs'
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { packLog } from './stored-log.ts'
 import { fillWithSummaries } from './summarized-log.ts'
 

@@ -1,8 +1,8 @@
 // A log of two queues with scattered settles, in many segments, most of which have summaries.
 import { crc32 } from 'node:zlib'
+import type { MemoryDisk } from '@warren/fakes'
+import { writeMessage } from '@warren/fakes'
 import { type Epoch, type LogIndex, type Position, type QueueUid, SeededRandom, SILENT_LOG } from '@warren/kernel'
-import type { MemoryDisk } from '@warren/testkit/fakes'
-import { writeMessage } from '@warren/testkit/fakes'
 import { MessageLog, type RecoveredQueues } from '../../src/index.ts'
 import type { StoredQueue } from './stored-log.ts'
 

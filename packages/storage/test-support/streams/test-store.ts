@@ -1,8 +1,8 @@
 // A stream store on an in-memory disk, with small sizes and a clock that the test sets.
 import { crc32 } from 'node:zlib'
 import { ChunkBuilder, chunkBytes, EntryCursor, type TrackingEntry } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { type StreamDamage, type StreamLog, StreamStore, type StreamStoreOptions } from '../../src/index.ts'
 
 /** The in-memory disk completes everything through promises. */

@@ -1,5 +1,5 @@
 import { Turn } from '@warren/broker'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { PendingRejections, RejectedMessages } from './rejected-messages.ts'
 

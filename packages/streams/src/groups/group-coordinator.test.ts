@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { describe, expect, test } from 'vitest'
 import { GroupCoordinator } from './group-coordinator.ts'
 

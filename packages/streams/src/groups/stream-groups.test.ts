@@ -1,6 +1,7 @@
 /** `StreamGroups` with its `GroupLink`s, against a stream whose coordinator the test plays. */
+
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { StreamGroups } from './stream-groups.ts'
 

@@ -1,5 +1,5 @@
 import { isForgotten } from '@warren/broker'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { ObsoleteOffsets } from './obsolete-offsets.ts'
 

@@ -1,8 +1,8 @@
 /** `StreamLeader` and `LeaderService` on a real log, with replicas that the test plays. */
 import { ChunkBuilder } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
 import { StreamStore } from '@warren/storage'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, fakeNode, promisesSettled, streamRecord } from '../../test-support/stream-fakes.ts'
 import { LocalReplica } from '../replica/local-replica.ts'

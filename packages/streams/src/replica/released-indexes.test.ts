@@ -1,4 +1,4 @@
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { fakeNode, promisesSettled } from '../../test-support/stream-fakes.ts'
 import { ReleasedIndexes } from './released-indexes.ts'

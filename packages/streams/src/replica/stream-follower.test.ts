@@ -1,6 +1,7 @@
 /** `StreamFollower` on a real log, with a leader that the test plays. */
+
+import { MemoryDisk } from '@warren/fakes'
 import { CorruptLogError } from '@warren/storage'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { FOLLOWING, OPEN } from '../../test-support/directory-node.ts'
 import { chunkOf, fakeNode, promisesSettled, streamRecord } from '../../test-support/stream-fakes.ts'

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk } from '@warren/fakes'
 import { rememberHistory } from '@warren/salvage'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { forgetHistory } from '../../../salvage/src/history/lost-history.ts'
 import { chunkOf, promisesSettled, streamRecord } from '../../test-support/stream-fakes.ts'

@@ -1,6 +1,7 @@
 /** `SavedStreams` with real saved files. The test plays the registry of copies. */
+
+import { MemoryDisk } from '@warren/fakes'
 import { rememberHistory } from '@warren/salvage'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { chunkOf, fakeNode, promisesSettled, streamRecord } from '../../test-support/stream-fakes.ts'
 import { DivergedStreams } from './diverged-streams.ts'

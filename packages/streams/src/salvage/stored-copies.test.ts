@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { chunkOf, FakeStream, idsOf, promisesSettled, simpleEntry } from '../../test-support/stream-fakes.ts'
 import { idRun, idRunsEntry } from './publisher-ids.ts'

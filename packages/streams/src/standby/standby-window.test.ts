@@ -1,5 +1,5 @@
 import { StandbySyncRate } from '@warren/broker'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { StandbyWindow } from './standby-window.ts'
 

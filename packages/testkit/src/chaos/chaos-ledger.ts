@@ -1,6 +1,7 @@
 // Records every publish, confirm, delivery and settlement of a chaos run, and collects the violations of its rules.
+
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { keyOfBody, NumberedBodies } from '../clients/index.ts'
-import { Ledger, type LedgerState } from '../ledger/index.ts'
 import { FaultTimes } from './fault-times.ts'
 
 /** A delivery this long after the settlement cannot have been in flight to a live client. */

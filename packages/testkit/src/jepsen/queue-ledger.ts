@@ -1,7 +1,8 @@
 // Records for each message of the queue workload how its publish was answered and how often it was dequeued. It counts
 // anomalies instead of failing, because the same workload also measures RabbitMQ.
+
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { keyOfBody, keysInText, NumberedBodies } from '../clients/index.ts'
-import { Ledger, type LedgerState } from '../ledger/index.ts'
 
 const EXAMPLES_MAX = 24
 

@@ -4,7 +4,7 @@
 // acknowledges a message only when `BACKLOG` later ones have been published, so that its queue always has both ready
 // and unacknowledged messages that a change of sites could lose.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Ledger, type LedgerState } from '../ledger/index.ts'
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { type ClientEvents, type Connect, type Delivery, PREFETCH, type Publish } from './protocol-clients.ts'
 
 /** Above the prefetch, so that the acknowledgement of a new message shows that the broker has the earlier ones. */

@@ -1,6 +1,6 @@
 // The clients of all five protocols in the standby drill, and the conditions that the drill waits for.
 import assert from 'node:assert/strict'
-import type { LedgerState } from '../ledger/index.ts'
+import type { LedgerState } from '@warren/fakes/ledger'
 import { type LocalNode, until } from '../nodes/index.ts'
 import { ClientFlow, type FlowMessage } from './client-flow.ts'
 import { CLIENTS } from './protocol-clients.ts'

@@ -1,8 +1,8 @@
 // Kills a node with SIGKILL under confirmed load. After each restart the confirmed messages must be present and in
 // order, and the acknowledged messages must be gone.
 
+import { RestartLedger } from '@warren/fakes/ledger'
 import { ConfirmedLoad, drain, open } from '../clients/index.ts'
-import { RestartLedger } from '../ledger/index.ts'
 import type { LocalNode } from '../nodes/index.ts'
 
 /** Each kill follows more than this many confirms, however slow the machine is. */

@@ -4,10 +4,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { RestartLedger } from '@warren/fakes/ledger'
 import { SeededRandom } from '@warren/kernel'
 import type { ConsumeMessage } from 'amqplib'
 import { ConfirmedLoad, open } from '../clients/index.ts'
-import { RestartLedger } from '../ledger/index.ts'
 import { type LocalNode, startCluster } from '../nodes/index.ts'
 
 const QUEUES = ['paged', 'paged.copies'] as const

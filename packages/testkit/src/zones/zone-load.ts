@@ -1,9 +1,10 @@
 // The load of the zone run and the drill: through every node, one client publishes to every queue and consumes from every queue.
 // Consumers never acknowledge some of the messages, so that the queues have a backlog that a failover could lose.
+
+import { Ledger } from '@warren/fakes/ledger'
 import type { ConsumeMessage } from 'amqplib'
 import { ClientState, pause, Session } from '../chaos/chaos-clients.ts'
 import { open } from '../clients/index.ts'
-import { Ledger } from '../ledger/index.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
 
 const PACE_MS = 200

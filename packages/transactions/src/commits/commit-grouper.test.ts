@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { COMMITTED, UNANSWERED } from './commit.ts'
 import { ALONE_MAX, CommitGrouper, MEMBERS_MAX, WAIT_MS_MAX } from './commit-grouper.ts'

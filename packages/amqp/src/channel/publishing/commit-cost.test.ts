@@ -1,7 +1,7 @@
 // The syncs on all nodes, and the round trips between nodes until `tx.commit-ok`, of workers that commit without a pause.
 // transactions.md has these figures.
 import { plainToTable } from '@warren/codec'
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { afterEach, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../test-support/broker-cluster.ts'
 import { COMMIT, PERSISTENT } from '../../../test-support/commit-clients.ts'

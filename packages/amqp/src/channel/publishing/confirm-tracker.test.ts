@@ -1,6 +1,6 @@
 import { Turn } from '@warren/broker'
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { ConfirmTracker } from '../../../../session/src/publishing/confirm-tracker.ts'
 import { Outbox } from '../../../../session/src/transport/outbox.ts'

@@ -1,4 +1,5 @@
 import { type FieldValue, type PlainTable, type PlainValue, plainToField, plainToTable } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import {
   type ExchangeName,
   type LogIndex,
@@ -9,7 +10,6 @@ import {
   SILENT_LOG,
 } from '@warren/kernel'
 import { NodeMemory } from '@warren/resources'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 import { IdBudget, idNotes, RememberedIds } from './remembered-ids.ts'

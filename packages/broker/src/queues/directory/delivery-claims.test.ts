@@ -1,7 +1,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import { ByteWriter } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { type Incarnation, type LogIndex, type NodeId, present, type QueueUid } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { A, applyTo, B, C, LineLog, metadataWithQueue, recordWith } from '../../../test-support/queue-fakes.ts'
 import type { Claim } from '../../queue-operations.ts'

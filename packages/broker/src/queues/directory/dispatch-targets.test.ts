@@ -1,7 +1,7 @@
 /** How `MessageDispatcher` treats each kind of target. */
 
+import { ManualTime } from '@warren/fakes'
 import { copyUnits, WORK } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { TestTracker } from '../../../test-support/queue-cluster.ts'
 import { contentOf, messageOf, recordWith } from '../../../test-support/queue-fakes.ts'

@@ -1,5 +1,5 @@
 /** The objects that the publish path reuses must not keep deleted queues or closed channels in memory. */
-import { areCollected } from '@warren/testkit/heap'
+import { areCollected } from '@warren/fakes/heap'
 import { expect, test } from 'vitest'
 import { QueueCluster, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
 

@@ -1,5 +1,5 @@
 import type { MetadataAccess } from '@warren/cluster'
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { A, B, type RecordChanges, recordWith } from '../../../test-support/queue-fakes.ts'
 import { GroupHolders } from './group-holders.ts'

@@ -1,9 +1,9 @@
 import type { PlainTable } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { type ExchangeName, type LogIndex, type MessageRef, RefusalRecorder } from '@warren/kernel'
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE, type TransactionHeaders, transactionQueueName } from '@warren/model'
 import { noCounts } from '@warren/queue'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { addDemand } from '../../../../transactions/src/commits/commit.ts'
 import {

@@ -1,10 +1,10 @@
 /** A queue that gets another order while it is used: nothing is lost or handed out anew, and what waits stands as the new order wants it. */
 import { crc32 } from 'node:zlib'
 import { type PlainTable, plainToTable } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import { type LogIndex, type NodeId, type PolicyName, type QueueUid, SILENT_LOG } from '@warren/kernel'
 import { FEATURE_FLAG_NAMES, GROUPS_BY_ROUTING_KEY } from '@warren/model'
 import { MessageLog } from '@warren/storage'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { consume, QueueCluster, TestSink, TestTracker } from '../../../test-support/queue-cluster.ts'
 

@@ -1,7 +1,7 @@
+import { ManualTime } from '@warren/fakes'
 import { type NodeId, present } from '@warren/kernel'
 import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { B, contentOf, messageOf } from '../../../test-support/queue-fakes.ts'
 import { type ConfirmParts, RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'

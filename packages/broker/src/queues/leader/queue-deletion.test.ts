@@ -1,6 +1,6 @@
 import type { ProposeOutcome } from '@warren/cluster'
+import { ManualTime } from '@warren/fakes'
 import { fail, ok, present, type Result } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { LineLog, recordWith } from '../../../test-support/queue-fakes.ts'
 import type { QueueError } from '../../queue-operations.ts'

@@ -1,6 +1,6 @@
 import { ContentMatcher } from '@warren/amqp10-codec'
 import { plainToTable } from '@warren/codec'
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../test-support/queue-cluster.ts'
 import { SELECTORS_MAX } from './selectors.ts'

@@ -1,7 +1,7 @@
 /** Dormant replicated queues on whole brokers in memory: failures between falling asleep and waking change nothing. */
 import { plainToTable } from '@warren/codec'
+import { MemoryDisk } from '@warren/fakes'
 import type { NodeId } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { queueDeclare } from '../../../../amqp/test-support/test-client.ts'

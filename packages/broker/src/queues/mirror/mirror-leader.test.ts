@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import type { LogIndex, NodeId } from '@warren/kernel'
 import { IndexRuns, ProducerTable } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { RecordedLane, trackerOf, type WireRecord } from '../../../test-support/wire-records.ts'
 import * as wire from '../records/wire/mirror-codec.ts'

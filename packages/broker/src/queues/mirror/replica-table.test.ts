@@ -1,7 +1,8 @@
 /** The replica of `B`, open and dormant, behind its `MirrorRegistry`. The test plays the leader `A` and the log. */
+
+import { ManualTime } from '@warren/fakes'
 import { headArrival, SILENT_LOG, WORK } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import {

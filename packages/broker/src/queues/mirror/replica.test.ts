@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { headArrival, type NodeId, present } from '@warren/kernel'
 import { IndexRuns, ProducerTable } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { QueueCluster } from '../../../test-support/queue-cluster.ts'
 import { messageOf } from '../../../test-support/wire-records.ts'

@@ -1,6 +1,7 @@
 /** How the leader `A` begins and ends its replication sessions with `B`, which the test plays. */
+
+import { ManualTime } from '@warren/fakes'
 import { IndexRuns, ProducerTable } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane, trackerOf } from '../../../test-support/wire-records.ts'

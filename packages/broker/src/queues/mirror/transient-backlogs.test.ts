@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { IndexRuns } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { Turn } from '../../turn.ts'
 import { TransientBacklogs } from './transient-backlogs.ts'

@@ -1,7 +1,8 @@
 /** How a `MemberFeed` bounds its work and its memory when it has many queues. */
+
+import { ManualTime } from '@warren/fakes'
 import { copyUnits, WORK } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane } from '../../../test-support/wire-records.ts'

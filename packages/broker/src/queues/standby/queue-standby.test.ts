@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { A, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane } from '../../../test-support/wire-records.ts'

@@ -1,6 +1,7 @@
 /** The feeds of the primary node `A`. The test plays the standby member `C`, the queue and the metadata. */
+
+import { ManualTime } from '@warren/fakes'
 import { IndexRuns } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import { RecordedLane } from '../../../test-support/wire-records.ts'

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { UNAVAILABLE } from '../../../test-support/scripted-node.ts'
 import { entryOf } from '../../../test-support/stored-log.ts'

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk, writeMessage } from '@warren/fakes'
 import { type Log, type Position, type QueueUid, SILENT_LOG } from '@warren/kernel'
-import { MemoryDisk, writeMessage } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { MessageLog } from '../message-log.ts'

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
+import { MemoryDisk } from '@warren/fakes'
 import { SILENT_LOG, UnreadableError } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { nextTurn, RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { testFiles } from '../../../test-support/messages/test-log.ts'

@@ -1,5 +1,5 @@
+import { writeMessage } from '@warren/fakes'
 import type { Position } from '@warren/kernel'
-import { writeMessage } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { openTestLog, PAGE_BYTES, testFiles } from '../../../test-support/messages/test-log.ts'

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { MemoryDisk } from '@warren/testkit/fakes'
+import { MemoryDisk } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { unpackLog } from '../../../test-support/stored-log/stored-log.ts'
 import {

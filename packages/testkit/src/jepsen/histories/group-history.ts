@@ -1,6 +1,6 @@
 // The history of messages that must be processed in order by key: the message groups of a queue, or the keys of a
 // super stream with a consumer group. Each key has one publisher.
-import { Ledger, type LedgerState } from '../../ledger/index.ts'
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { type Anomaly, always, type History, unlessMerged } from './history.ts'
 
 interface Delivery {

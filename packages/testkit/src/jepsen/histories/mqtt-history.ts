@@ -1,5 +1,5 @@
 // The history of persistent MQTT sessions that all subscribe to every message.
-import { Ledger, type LedgerState } from '../../ledger/index.ts'
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { type Anomaly, always, type History, unlessMerged } from './history.ts'
 
 interface MqttFacts {

@@ -1,7 +1,7 @@
 // The history of workers that acknowledge an order and publish one result to each output queue, in one transaction.
 // Every attempt has its own id, so the results show which transactions took effect. A transaction that handles several
 // orders is recorded once for each of them, and these records form a batch.
-import { Ledger, type LedgerState } from '../../ledger/index.ts'
+import { Ledger, type LedgerState } from '@warren/fakes/ledger'
 import { type Anomaly, always, type History, unlessMerged } from './history.ts'
 
 export type Outcome = 'committed' | 'rolled back' | 'unknown'

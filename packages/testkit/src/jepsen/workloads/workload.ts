@@ -1,8 +1,9 @@
 // A workload that runs beside the queue workload. Its clients run from the first round to the last, and choose a node
 // at random for each connection, so that they also move between the sides of a partition.
+
+import type { LedgerState } from '@warren/fakes/ledger'
 import type { SeededRandom } from '@warren/kernel'
 import { pause, type Session } from '../../chaos/chaos-clients.ts'
-import type { LedgerState } from '../../ledger/index.ts'
 import type { LocalNode } from '../../nodes/index.ts'
 import type { History } from '../histories/history.ts'
 import { answered, closeSession, openSession } from './timed-session.ts'

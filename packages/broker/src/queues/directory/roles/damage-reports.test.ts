@@ -1,7 +1,7 @@
 /** How `DamageHandler` answers single reports of the log, with a fake queue. */
 
+import { ManualTime } from '@warren/fakes'
 import { fail, ok } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { A, B, LineLog } from '../../../../test-support/queue-fakes.ts'
 import { DamageHandler, type DamageHandlerOptions } from './damage-handler.ts'

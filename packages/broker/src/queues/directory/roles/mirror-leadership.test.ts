@@ -1,7 +1,8 @@
 /** What `MirrorRegistry` does for a queue that its node `A` leads. The test plays the mirror `B`. */
+
+import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
 import { IndexRuns, ProducerTable } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { placed, RecordedLane, ranges, record, trackerOf, u8, u32, u64 } from '../../../../test-support/wire-records.ts'

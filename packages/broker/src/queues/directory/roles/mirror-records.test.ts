@@ -2,10 +2,10 @@
 
 import type { MetadataAccess } from '@warren/cluster'
 import { ByteWriter } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { type LogIndex, type NodeId, type Position, present } from '@warren/kernel'
 import { NodeMemory } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, LineLog, type RecordChanges, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { Turn } from '../../../turn.ts'

@@ -1,8 +1,8 @@
 /** The calls that `QueueRoles` makes on node `A` for each change of the metadata. All parts are fakes. */
 
+import { ManualTime } from '@warren/fakes'
 import type { NodeId } from '@warren/kernel'
 import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { A, B, LineLog, type RecordChanges, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { QueueRoles, type QueueRolesDependencies } from './queue-roles.ts'

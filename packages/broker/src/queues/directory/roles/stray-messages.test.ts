@@ -1,6 +1,7 @@
 /** What the log of a node has of a queue that went to another one: its consumers there may have acknowledged it. */
+
+import { MemoryDisk } from '@warren/fakes'
 import type { LogIndex, NodeId, PolicyName, QueueUid } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { QueueCluster, VHOST } from '../../../../test-support/queue-cluster.ts'
 

@@ -1,7 +1,7 @@
+import { ManualTime } from '@warren/fakes'
 import { COMMIT_QUEUE } from '@warren/model'
 import { MESSAGE_LOGGED, messageMeta } from '@warren/queue'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../../test-support/dormant-fakes.ts'
 import { A, B, recordWith } from '../../../../test-support/queue-fakes.ts'

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { VHOST } from '../../../../test-support/queue-cluster.ts'
 import { B, messageOf, recordWith, withId } from '../../../../test-support/queue-fakes.ts'

@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { ReplicaVisits } from './replica-visits.ts'

@@ -1,7 +1,7 @@
 /** What is marked redelivered after a restart and after a failover: all that somebody may have seen, and nothing else. */
 
+import { MemoryDisk } from '@warren/fakes'
 import type { Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
-import { MemoryDisk } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
 

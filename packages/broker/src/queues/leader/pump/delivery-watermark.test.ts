@@ -1,8 +1,8 @@
 /** `DeliveryNotes` with a real machine, and with a log and mirrors that answer when the test says so. */
 
+import { ManualTime } from '@warren/fakes'
 import type { Position } from '@warren/kernel'
 import { MESSAGE_LOGGED, type Selector } from '@warren/queue'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test } from 'vitest'
 import { TestSink } from '../../../../test-support/queue-cluster.ts'
 import { B, plainMachine, type RecordChanges, recordWith } from '../../../../test-support/queue-fakes.ts'

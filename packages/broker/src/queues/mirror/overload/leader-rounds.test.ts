@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { LeaderRounds } from './leader-rounds.ts'
 

@@ -1,4 +1,4 @@
-import { ManualTime } from '@warren/testkit/fakes'
+import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { A, B, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { SyncSetChanges } from '../sync-set-changes.ts'

@@ -1,5 +1,5 @@
+import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { PeerLateness } from './peer-lateness.ts'
 

@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { ProducerTable } from '@warren/queue'
 import { NodeMemory } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { AnnotationNotes } from './annotation-notes.ts'
 import { QueueNotes } from './queue-notes.ts'

@@ -1,7 +1,8 @@
 /** How a `PeerLane` shares the turns with other work. */
+
+import { ManualTime } from '@warren/fakes'
 import { inputUnits, Scheduler, SILENT_LOG } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test } from 'vitest'
 import { batchOf, record, u64 } from '../../../../test-support/wire-records.ts'
 import { KIND_HISTORY } from './peer-codec.ts'

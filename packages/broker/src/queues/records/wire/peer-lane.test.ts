@@ -1,7 +1,7 @@
 import { LANE_PREFIX_BYTES } from '@warren/cluster'
+import { ManualTime } from '@warren/fakes'
 import { Scheduler, SeededRandom, SILENT_LOG } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import {
   batchOf,

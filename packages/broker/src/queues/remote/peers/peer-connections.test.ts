@@ -1,7 +1,7 @@
+import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
 import { FlowGate } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { expect, test, vi } from 'vitest'
 import { B, C, messageOf } from '../../../../test-support/queue-fakes.ts'
 import { scriptedPublisher, scriptedQueue } from '../../../../test-support/scripted-leader.ts'

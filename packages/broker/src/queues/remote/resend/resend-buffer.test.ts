@@ -1,9 +1,9 @@
 import { readU32, readU64 } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { MessageRef, RefusalRecorder } from '@warren/kernel'
 import { MQTT_NODE_PREFIX } from '@warren/model'
 import { FlowGate, NodeMemory } from '@warren/resources'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { scriptedPublisher, scriptedQueue } from '../../../../test-support/scripted-leader.ts'
 import {

@@ -1,7 +1,7 @@
 import { ByteWriter } from '@warren/codec'
+import { ManualTime } from '@warren/fakes'
 import { type LogIndex, present, type QueueUid } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import {
   headAndContent,

@@ -1,6 +1,6 @@
+import { ManualTime } from '@warren/fakes'
 import { type LogIndex, NO_TTL, ok, type QueueUid } from '@warren/kernel'
 import { BodyCopies } from '@warren/resources'
-import { ManualTime } from '@warren/testkit/fakes'
 import { describe, expect, test, vi } from 'vitest'
 import { countingPool, placed, record, u8, u32, u64 } from '../../../../../test-support/wire-records.ts'
 import type { ConsumeOptions } from '../../../../queue-operations.ts'
