@@ -41,6 +41,7 @@ import type { IgnoredSettings } from './service/formats/ignored-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
+import { metricsHostOf } from './settings/metrics-host.ts'
 import { checkPasswordRules } from './settings/password-settings.ts'
 import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
 import { type TRACING_SETTINGS, type TracingConfig, tracingOf } from './settings/tracing-settings.ts'
@@ -184,6 +185,8 @@ interface Dependencies extends PluginState {
   /** The memory of the machine or container. */
   readonly memoryBytes: number
   readonly volume: Pick<Config, 'rabbitmqDirectories' | 'sharedVolumeDirectory'>
+  /** The node runs in Warren's container image. */
+  readonly isImage: boolean
   readonly bitnamiRefusal: string | undefined
   readonly configFiles: readonly string[]
   readonly staticShovels: readonly StaticShovel[]
@@ -298,7 +301,7 @@ export function dataDirectoryOf(values: SettingValues, ownHost: string): string 
   return values.dataDirectory ?? `.warren/${nodeNameOf(values, ownHost)}`
 }
 
-/** The TLS ports, and the listeners and settings of the protocol plugins. */
+/** The TLS ports, the metrics address, and the listeners and settings of the protocol plugins. */
 function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDependencies) {
   const notices: string[] = []
   const tls = { ...given, notices }
@@ -314,6 +317,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDe
     amqpSocket: socketOptionsOf('amqp', values),
     protocols: protocolsOf(values),
     certificateClientId: certificateClientIdOf(values),
+    metricsHost: metricsHostOf(values, dependencies, notices),
     notices,
   }
 }

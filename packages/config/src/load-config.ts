@@ -175,6 +175,7 @@ function readConfig(command: ServiceCommand, given: ConfigSources, findings: Fin
       rabbitmqDirectories: volume?.rabbitmqDirectories ?? [],
       sharedVolumeDirectory: givenValues.dataDirectory === undefined ? volume?.sharedVolumeDirectory : undefined,
     },
+    isImage: volume !== undefined,
     bitnamiRefusal: bitnamiRefusalOf(sources),
     tlsPort,
     httpsPort,

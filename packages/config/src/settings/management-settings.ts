@@ -63,7 +63,8 @@ export const MANAGEMENT_SETTINGS = {
   metricsHost: optional({
     key: 'prometheus.tcp.ip',
     type: HOST,
-    defaultText: 'all interfaces',
+    defaultText:
+      '127.0.0.1; all interfaces in the container image, with the plugin `rabbitmq_prometheus` enabled, or with `prometheus.authentication.enabled`',
     text: 'Address to listen on for the Prometheus endpoint.',
     flag: '--metrics-host <address>',
     environment: ['WARREN_METRICS_HOST'],

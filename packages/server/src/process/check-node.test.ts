@@ -41,6 +41,13 @@ test('a misspelt field is a warning, which fails the check on request', async ()
   expect((await check('', definitions, ['--check-definitions', 'FILE', '--fail-on-warnings'])).exitCode).toBe(78)
 })
 
+test('a changed default is named if it affects the configuration, and is not a warning', async () => {
+  const flags = ['--check', '--fail-on-warnings']
+  const text = expect.stringContaining('Changed default: the metrics port')
+  expect(await check('', {}, flags)).toEqual({ exitCode: 0, text })
+  expect((await check('prometheus.tcp.ip = 0.0.0.0', {}, flags)).text).not.toContain('Changed default')
+})
+
 test('control characters in names do not reach the terminal', async () => {
   const { text } = await check('', { bindings: [{ ...BINDING, destination: 'q\u001b[2J\u009b' }] })
   expect(text).toContain("no queue 'q\\u001b[2J\\u009b'")
