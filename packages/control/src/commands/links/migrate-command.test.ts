@@ -393,7 +393,8 @@ test('what was carried and has not come is missing, and the exit code tells; wha
     { '/api/queues': [{ vhost: '/', name: 'q', type: 'classic', messages: 1 }] },
   )
   await run(node, 'migrate', ['start', address])
-  const link = { vhost: '/', name: 'migrate-q', again: 4, uncertain: 3, open: 2, samples: [] }
+  const counts = { again: 4, uncertain: 3, open: 2, confirmedOverAmqp10: 0, consumed: 0, expired: 0, vanished: 0 }
+  const link = { vhost: '/', name: 'migrate-q', ...counts, isInDoubt: false, samples: [] }
   const { running } = node
   running.carriedReport = { sinceMs: 0, links: [{ ...link, isInward: true, confirmed: 7 }] }
   const exchange = {
