@@ -29,6 +29,8 @@ export const ITEM_US = {
   queueStatistics: 16,
   /** Building an object of the HTTP API. */
   apiObject: 20,
+  /** Applying an object of a definitions file to a copy of the metadata. */
+  triedDefinition: 20,
 } as const
 
 /** For work that takes its items as one batch. */

@@ -5,10 +5,10 @@
  */
 
 import type { ProposalFilter, ProposeDone, ProposeOutcome, Unavailable } from '@warren/cluster'
-import { fail, ok, type Result, type VhostName } from '@warren/kernel'
+import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
 import type { Command, DomainError } from '@warren/model'
 import { Trial } from '../effects/trial.ts'
-import { TimedSlices } from '../node/activity.ts'
+import { inSlices } from '../node/activity.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
 import { definitionLabel, isByRabbitmqctl, type Section } from './definition-document.ts'
@@ -54,10 +54,11 @@ export class ImportTrial {
 
     const { sections, options, warnings, misspelling } = prepared.value
     for (const warning of warnings) this.warnings.push(inFile(file, warning))
-    const slices = new TimedSlices()
+    const slices = inSlices()
     for (const [section, items] of sections) {
       for (const [index, item] of items.entries()) {
         if (index === 0 || slices.isUsedUp) await slices.next()
+        slices.charge(this.#copy === undefined ? ITEM_US.definition : ITEM_US.triedDefinition)
         const outcome = await this.#addItem(section, item, options)
         if (outcome.ok && outcome.value.length === 0) continue
         const label = inFile(file, definitionLabel(section, item, index))
