@@ -70,6 +70,7 @@ import {
   textField,
   vhostField,
 } from './definition-fields.ts'
+import { userTagWarning } from './unknown-fields.ts'
 
 export interface DefinitionCommands {
   /** Empty if the object exists or is skipped. */
@@ -117,6 +118,7 @@ function userCommands(context: ImportContext, item: JsonObject): readonly Comman
   const known = context.place.app.metadata.user(name)
   const passwordHash = passwordHashOf(context, item, known?.passwordHash ?? '')
   const tags = userTags(item)
+  for (const warning of tags.flatMap((tag) => userTagWarning(tag) ?? [])) context.warn(warning)
   const limits = limitCommands({ kind: 'user', name }, objectField(item, 'limits'))
   if (known !== undefined) {
     const password: Command[] =

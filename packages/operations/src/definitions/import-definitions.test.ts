@@ -71,6 +71,17 @@ test('the later of two entries for a new user wins', async () => {
   expect(cluster.metadata.user('amy').tags).toEqual(['t'])
 })
 
+test.each([
+  ['Management', [`user 'amy': the tag "Management" has no effect. Did you mean "management"?`]],
+  ['administrator.', [expect.stringContaining('Did you mean "administrator"?')]],
+  ['management', []],
+  ['Team-Management', []],
+])('the user tag %s gets the warnings %j', async (tags, warnings) => {
+  const document = { users: [{ ...USER, tags }] }
+
+  expect(await new OperatorCluster('a').result(importDocument, { document })).toEqual(warnings)
+})
+
 test('a copy restores server-named queues', async () => {
   const cluster = new OperatorCluster('a')
 

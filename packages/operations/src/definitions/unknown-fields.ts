@@ -33,6 +33,7 @@ const ARGUMENTS: { readonly [section in Section]?: readonly string[] } = {
   exchanges: EXCHANGE_ARGUMENTS,
   bindings: ['x-match', PARTITION_ORDER_ARGUMENT],
 }
+const USER_TAGS = ['administrator', 'monitoring', 'policymaker', 'management', 'impersonator', 'protected']
 const ARGUMENT_EDITS_MAX = 2
 /** Bounds the time that a file with generated keys takes, and the length of a warning. */
 const DISTINCT_KEYS_MAX = 1_000
@@ -84,6 +85,17 @@ export function misspellingOf(key: string, item: JsonObject): string | undefined
   const known = Object.values(FIELDS).flat()
   const keys = Object.keys(item).slice(0, DISTINCT_KEYS_MAX)
   return keys.find((each) => !known.includes(each) && intended(each, [key]) !== undefined)
+}
+
+/** Applications may use tags of their own, so only one that differs from a known tag in its spelling gets a warning. */
+export function userTagWarning(tag: string): string | undefined {
+  const meant = tag
+    .normalize('NFKC')
+    .toLowerCase()
+    .replace(/[\p{P}\s]/gu, '')
+  return meant !== tag && USER_TAGS.includes(meant)
+    ? warningOf(`the tag ${shown(tag)} has no effect`, meant).text
+    : undefined
 }
 
 /** JSON has no other way to write a comment than a field. */
