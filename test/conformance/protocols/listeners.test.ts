@@ -63,6 +63,7 @@ test('the upgrade checks the path, the subprotocol and the origin', async () => 
   const [stomp, mqtt] = [urls['web-stomp'], urls['web-mqtt']]
   expect(await outcome(`${stomp}?token=1`, ['v10.stomp', 'v12.stomp'], 'https://app.example')).toBe('v12.stomp')
   expect(await outcome(stomp, [])).toBe('')
+  expect([await outcome(`${stomp}/?token=1`, []), await outcome(`${stomp}/other`, [])]).toEqual(['', '404'])
   expect(await outcome(stomp, [], 'https://other.example')).toBe('403')
   expect(await outcome(stomp.replace('/stomp', '/ws'), [])).toBe('404')
   expect([await outcome(mqtt, ['mqttv3.1']), await outcome(mqtt, [])]).toEqual(['mqttv3.1', '400'])

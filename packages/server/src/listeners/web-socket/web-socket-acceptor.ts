@@ -124,7 +124,9 @@ export class WebSocketAcceptor {
 
   #refusalOfPath({ url = '' }: IncomingMessage): Refusal | undefined {
     const { path } = this.#options
-    return url.split('?')[0] === path ? undefined : [404, `the WebSocket path is ${path}`]
+    const [asked] = url.split('?')
+    // As in RabbitMQ, one trailing slash is ignored.
+    return asked === path || asked === `${path}/` ? undefined : [404, `the WebSocket path is ${path}`]
   }
 
   #refusalOfHeaders({ headers }: IncomingMessage): Refusal | undefined {
