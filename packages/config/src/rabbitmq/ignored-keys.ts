@@ -104,6 +104,12 @@ export const DIFFERENCES: readonly Difference[] = [
     instead: 'With verify_peer, the host name is verified, and a wildcard certificate can match it',
   },
   {
+    key: /^(?:ssl_options|management\.listener\.ssl_opts|(?:management|prometheus|web_\w+)\.(?:ssl|tls))\.honor_ecc_order$/,
+    harmless: ON,
+    settings: '`honor_ecc_order = false`',
+    instead: 'honor_cipher_order also decides the order of elliptic curves',
+  },
+  {
     key: /\.secure_renegotiate$/,
     harmless: ON,
     settings: '`secure_renegotiate = false`',

@@ -188,7 +188,6 @@ function ruleSettings(named: (option: string) => Named) {
     }),
     HonorsCipherOrder: single({
       ...named('honor_cipher_order'),
-      aliases: [named('honor_ecc_order').key, ...(named('honor_cipher_order').aliases ?? [])],
       type: BOOLEAN,
       default: true,
       text: "Whether the server's order of cipher suites takes precedence over the client's.",

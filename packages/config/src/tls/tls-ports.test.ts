@@ -67,3 +67,13 @@ describe.each([
     expect(problems(line)).toEqual([expect.stringContaining(`${line.split(' ')[0]} needs ${group}.certfile`)])
   })
 })
+
+const LISTENER = 'listeners.ssl.1 = 5671\nssl_options.certfile = /a'
+
+test.each([
+  [true, false, [expect.stringContaining('honor_cipher_order also decides')]],
+  [false, true, []],
+])('honor_cipher_order = %s is not overridden by honor_ecc_order = %s', (honorsCipherOrder, ecc, warnings) => {
+  const lines = `ssl_options.honor_cipher_order = ${honorsCipherOrder}\nssl_options.honor_ecc_order = ${ecc}`
+  expect(config(`${LISTENER}\n${lines}`)).toMatchObject({ clientTls: { honorsCipherOrder }, warnings })
+})
