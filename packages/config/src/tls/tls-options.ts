@@ -184,7 +184,7 @@ function ruleSettings(named: (option: string) => Named) {
       memberName: 'number',
       type: text('the name of a cipher suite, as `ctl cipher_suites` lists them', 'ECDHE-RSA-AES256-GCM-SHA384'),
       defaultText: 'the defaults of Node.js',
-      text: 'The enabled cipher suites. An unsupported one is ignored with a warning.',
+      text: 'The enabled cipher suites, by their OpenSSL or IANA names. An unsupported one is ignored with a warning.',
     }),
     HonorsCipherOrder: single({
       ...named('honor_cipher_order'),
@@ -394,12 +394,24 @@ export function ciphersOf(
   if (asked.length === 0) return undefined
   const all = new Set(getCiphers())
   const hasCipher = (name: string): boolean => all.has(name.toLowerCase()) || (allowsDhe && isDheSuite(name))
-  const known = asked.filter(hasCipher)
-  const unknown = asked.filter((name) => !hasCipher(name)).join(', ')
+  const known = asked.map(opensslName).filter(hasCipher)
+  const unknown = asked.filter((name) => !hasCipher(opensslName(name))).join(', ')
   if (known.length === 0)
     problems.push(`${key}.ciphers: none of these cipher suites is supported: ${unknown}. See ctl cipher_suites`)
   else if (unknown !== '') warnings.push(`${key}.ciphers: unsupported cipher suites ignored: ${unknown}`)
   return known
+}
+
+/** Translates the IANA name of a TLS 1.2 suite, such as TLS_RSA_WITH_AES_128_CBC_SHA. Other names are unchanged. */
+function opensslName(name: string): string {
+  const [, exchange, cipher] = /^TLS_(\w+)_WITH_(\w+)$/.exec(name) ?? []
+  if (cipher === undefined) return name
+  const short = cipher
+    .replace(/^(AES|ARIA|CAMELLIA)_/, '$1')
+    .replace('_CBC', '')
+    .replace('CCM_8', 'CCM8')
+    .replace('POLY1305_SHA256', 'POLY1305')
+  return (exchange === 'RSA' ? short : `${exchange}_${short}`).replaceAll('_', '-')
 }
 
 /** `getCiphers` omits these suites, although they work. */

@@ -77,3 +77,14 @@ test.each([
   const lines = `ssl_options.honor_cipher_order = ${honorsCipherOrder}\nssl_options.honor_ecc_order = ${ecc}`
   expect(config(`${LISTENER}\n${lines}`)).toMatchObject({ clientTls: { honorsCipherOrder }, warnings })
 })
+
+test.each([
+  ['TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384', 'ECDHE-RSA-AES256-GCM-SHA384'],
+  ['TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256', 'ECDHE-ECDSA-CHACHA20-POLY1305'],
+  ['TLS_RSA_WITH_AES_128_CBC_SHA', 'AES128-SHA'],
+  ['TLS_AES_256_GCM_SHA384', 'TLS_AES_256_GCM_SHA384'],
+])('the cipher suite %s is %s in OpenSSL', (given, name) => {
+  const lines = `ssl_options.ciphers.1 = ${given}\nssl_options.ciphers.2 = TLS_RSA_WITH_RC4_128_MD5`
+  const warnings = [expect.stringMatching(/ignored: TLS_RSA_WITH_RC4_128_MD5$/)]
+  expect(config(`${LISTENER}\n${lines}`)).toMatchObject({ clientTls: { ciphers: [name] }, warnings })
+})
