@@ -121,3 +121,9 @@ test('a certificate may have an empty subject', () => {
   authority.issue('nameless', { subject: '/' })
   expect(problemsOf(read('nameless'), read('nameless-key'))).toEqual([', 1 shown'])
 })
+
+test('an empty CA file is accepted unless clients are verified', () => {
+  expect(problemsOf(read('server'), read('server-key'), { ca: '\n' })).toEqual(['CN=server, 1 shown'])
+  const verifying = readServerCertificate({ ...config(undefined), asksCertificate: true })
+  expect(verifying).toEqual({ ok: false, error: [expect.stringContaining('found no "-----BEGIN CERTIFICATE-----"')] })
+})

@@ -33,7 +33,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
     ? ok(inlineCertificates.map((pem) => new X509Certificate(pem)))
     : readCertificates(config.certFile, 'the server certificate')
   const key = inlineKey ? ok(createPrivateKey(inlineKey)) : readPrivateKey(config.keyFile, config.password)
-  const authorities = config.caCertFile === undefined ? ok([]) : readCertificates(config.caCertFile, 'CA certificates')
+  const authorities = readAuthorities(config)
   const revoked = readRevocationLists(config.revocationLists ?? [])
   const problems: string[] = []
   for (const part of [given, key, authorities, revoked]) if (!part.ok) problems.push(part.error)
@@ -66,6 +66,12 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },
   })
+}
+
+/** An empty file is accepted if no client is verified: cert-manager writes one for a certificate of a public CA. */
+function readAuthorities({ caCertFile, asksCertificate }: TlsConfig): Result<readonly X509Certificate[], string> {
+  if (caCertFile === undefined) return ok([])
+  return readCertificates(caCertFile, 'CA certificates', { allowsEmptyFile: !asksCertificate })
 }
 
 function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509Certificate | undefined {

@@ -12,10 +12,11 @@ const DER_SEQUENCE = 0x30
 /** A PKCS#12 file begins with the integer 3 (RFC 7292 §4). Certificates and keys do not. */
 const PKCS12_VERSION = Buffer.from([0x02, 0x01, 0x03])
 
-/** Returns at least one certificate. `what` describes the expected content, for error messages. */
-export function readCertificates(file: string, what: string): Result<readonly X509Certificate[], string> {
+/** Returns at least one certificate, unless `allowsEmptyFile` is set. `what` describes the expected content, for error messages. */
+export function readCertificates(file: string, what: string, { allowsEmptyFile = false } = {}): Result<readonly X509Certificate[], string> {
   const content = read(file, what)
   if (!content.ok) return content
+  if (allowsEmptyFile && content.value.trim() === '') return ok([])
   const blocks = content.value.match(CERTIFICATE) ?? []
   if (blocks.length === 0) {
     const isKey = content.value.includes('PRIVATE KEY-----')
