@@ -127,3 +127,16 @@ test('an empty CA file is accepted unless clients are verified', () => {
   const verifying = readServerCertificate({ ...config(undefined), asksCertificate: true })
   expect(verifying).toEqual({ ok: false, error: [expect.stringContaining('found no "-----BEGIN CERTIFICATE-----"')] })
 })
+
+test.each([
+  ['server', 'TLSv1.2', 'AES128-GCM-SHA256', true],
+  ['server', 'TLSv1.2', 'ECDHE-ECDSA-AES256-GCM-SHA384', false],
+  ['server', 'TLSv1.2', 'TLS_AES_256_GCM_SHA384', false],
+  ['other', 'TLSv1.2', 'ECDHE-ECDSA-AES256-GCM-SHA384', true],
+  ['other', 'TLSv1.2', 'ECDHE-RSA-AES256-GCM-SHA384', false],
+  ['other', 'TLSv1.3', 'ECDHE-RSA-AES256-GCM-SHA384', true],
+])('the certificate %s up to %s with only %s can serve clients: %s', (name, maxVersion, suite, isUsable) => {
+  const files = { certFile: authority.file(name), keyFile: authority.file(`${name}-key`), caCertFile: undefined }
+  const { error } = readServerCertificate({ ...config(undefined), ...files, maxVersion, ciphers: [suite] })
+  expect(error).toEqual(isUsable ? undefined : [expect.stringContaining('no suite in ciphers works')])
+})

@@ -42,6 +42,10 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
   if (own === undefined) {
     return fail([`${config.keyFile}: the private key does not match any certificate in ${config.certFile}`])
   }
+  if (!hasUsableSuite(config, key.value)) {
+    const advice = 'Add a TLS 1.2 suite for that key type, or enable tlsv1.3'
+    return fail([`${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`])
+  }
   const chain = chainOf(own, [...given.value, ...authorities.value])
   const expiresAtMs = Date.parse(own.validTo)
   if (Number.isNaN(expiresAtMs)) return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
@@ -72,6 +76,14 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
 function readAuthorities({ caCertFile, asksCertificate }: TlsConfig): Result<readonly X509Certificate[], string> {
   if (caCertFile === undefined) return ok([])
   return readCertificates(caCertFile, 'CA certificates', { allowsEmptyFile: !asksCertificate })
+}
+
+/** TLS 1.3 suites work with any key, and keep their defaults if none is listed. A TLS 1.2 suite needs one key type. */
+function hasUsableSuite({ ciphers, maxVersion, hosts }: TlsConfig, key: KeyObject): boolean {
+  // The suites may be meant for the certificate of another server name, which is checked separately.
+  if (ciphers === undefined || maxVersion === 'TLSv1.3' || (hosts?.size ?? 0) > 0) return true
+  const isRsa = key.asymmetricKeyType?.startsWith('rsa') === true
+  return ciphers.some((name) => !/^TLS_/i.test(name) && /ECDSA/i.test(name) !== isRsa)
 }
 
 function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509Certificate | undefined {
