@@ -44,7 +44,9 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
   }
   if (!hasUsableSuite(config, key.value)) {
     const advice = 'Add a TLS 1.2 suite for that key type, or enable tlsv1.3'
-    return fail([`${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`])
+    return fail([
+      `${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`,
+    ])
   }
   const chain = chainOf(own, [...given.value, ...authorities.value])
   const expiresAtMs = Date.parse(own.validTo)

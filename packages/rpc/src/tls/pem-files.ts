@@ -13,7 +13,11 @@ const DER_SEQUENCE = 0x30
 const PKCS12_VERSION = Buffer.from([0x02, 0x01, 0x03])
 
 /** Returns at least one certificate, unless `allowsEmptyFile` is set. `what` describes the expected content, for error messages. */
-export function readCertificates(file: string, what: string, { allowsEmptyFile = false } = {}): Result<readonly X509Certificate[], string> {
+export function readCertificates(
+  file: string,
+  what: string,
+  { allowsEmptyFile = false } = {},
+): Result<readonly X509Certificate[], string> {
   const content = read(file, what)
   if (!content.ok) return content
   if (allowsEmptyFile && content.value.trim() === '') return ok([])
