@@ -249,7 +249,9 @@ export class Api {
     const ageMs = ageMsOf(request)
     if (ageMs === 0 || caller.user.permissions !== undefined) return run()
     // The key includes the metadata generation, so that a change of permissions invalidates the cached response.
-    return this.#shared.get(`${app.metadata.generation} ${caller.user.name} ${request.url}`, ageMs, run)
+    // The console gets placeholders where a program gets stored passwords, so the two share no response.
+    const key = JSON.stringify([app.metadata.generation, caller.user.name, isConsole, request.url])
+    return this.#shared.get(key, ageMs, run)
   }
 
   #reference(path: string): Reply {
