@@ -254,6 +254,13 @@ management.oauth_disable_basic_auth = false
       await sortBy('vhost')
       await reloaded
       expect(await name.inputValue()).toBe('')
+
+      await name.fill('typed again')
+      const reloadedAgain = page.waitForEvent('load')
+      await console.api('PUT', 'topic-permissions/shop/narrowed', { exchange: 'amq.topic', write: '^$', read: '^$' })
+      await sortBy('name')
+      await reloadedAgain
+      expect(await name.inputValue(), 'after a change of topic permissions').toBe('')
     })
   })
 

@@ -1,17 +1,20 @@
 /** The caller's own permissions, from which the console hides forbidden actions. ctl has no user, and no such command. */
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/auth'
-import { ok, present, type VhostName } from '@warren/kernel'
-import type { Access } from '@warren/model'
+import { grouped, ok, present, type UserName, type VhostName } from '@warren/kernel'
+import type { Access, Metadata, TopicPermissionRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../registry/action.ts'
 import { exchangeName, VHOST } from '../registry/fields.ts'
 
 type Granted = Readonly<Record<Access, boolean>>
+type TopicPatterns = Pick<TopicPermissionRecord, 'exchange' | 'write' | 'read'>
 /** `look` is the former name of `has_access`. */
 export type VhostPermissions = {
   readonly vhost: string
   /** Null if the user has no permissions in the vhost, or an authentication backend decides. */
   readonly patterns: Readonly<Record<Access, string>> | null
+  /** The topic permissions in the internal database, sorted by exchange. */
+  readonly topic_patterns: readonly TopicPatterns[]
 } & Readonly<Record<Access | 'has_access' | 'look', boolean>>
 /** `publish` is whether the user can publish a message to the queue or exchange. */
 export type Permissions = Readonly<Record<Access | 'publish', boolean>>
@@ -28,6 +31,7 @@ export const listOwnPermissions = defineAction({
   permission: { tag: 'management' },
   run({ app: { metadata }, user }) {
     const { principal, isMonitor, seesVhost } = present(user)
+    const topicPatternsIn = topicPatternsOf(metadata, principal.name)
     const all = Array.from(metadata.vhosts(), ({ name: vhost }): VhostPermissions => {
       const record = principal.permissions === undefined ? metadata.permission(principal.name, vhost) : undefined
       const patterns =
@@ -38,12 +42,28 @@ export const listOwnPermissions = defineAction({
           ? !NO_NAME.has(patterns?.[access] ?? '')
           : mayEnter(metadata, principal, vhost),
       )
-      return { vhost, has_access: seesVhost(vhost), look: seesVhost(vhost), patterns, ...permissions }
+      const hasAccess = seesVhost(vhost)
+      return {
+        vhost,
+        has_access: hasAccess,
+        look: hasAccess,
+        patterns,
+        topic_patterns: topicPatternsIn(vhost),
+        ...permissions,
+      }
     })
     return ok(all.filter(({ has_access }) => has_access || isMonitor))
   },
   route: { at: 'GET /whoami/permissions', section, responds: 'json' },
 })
+
+/** Returns a lookup by vhost, whose order is the same on every node. O(topic permissions of all users). */
+export function topicPatternsOf(metadata: Metadata, user: UserName): (vhost: VhostName) => readonly TopicPatterns[] {
+  const own = [...metadata.topicPermissions()].filter((permission) => permission.user === user)
+  own.sort((one, other) => (one.exchange < other.exchange ? -1 : 1))
+  const byVhost = grouped(own, ({ vhost }) => vhost)
+  return (vhost) => (byVhost.get(vhost) ?? []).map(({ exchange, write, read }) => ({ exchange, write, read }))
+}
 
 export const showQueuePermissions = showPermissions('queue', 'a queue')
 export const showExchangePermissions = showPermissions('exchange', 'an exchange')

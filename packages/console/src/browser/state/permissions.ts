@@ -28,14 +28,17 @@ whenAccessChanged(refreshAll)
 /** Permissions in a further vhost make nothing on the page foreign, so they do not cost the user a half-filled form. */
 function hasLostAccess(before: readonly VhostPermissions[], after: readonly VhostPermissions[]): boolean {
   const current = new Map(after.map((permissions) => [permissions.vhost, permissions]))
-  return before.some(({ vhost, has_access: hadAccess, patterns }) => {
-    const now = current.get(vhost)
+  return before.some((earlier) => {
+    const now = current.get(earlier.vhost)
     // A monitoring user's list has every vhost, so this one was deleted.
     if (now === undefined) return !isMonitor.value
-    return (
-      (hadAccess && !now.has_access) || (patterns !== null && JSON.stringify(patterns) !== JSON.stringify(now.patterns))
-    )
+    if (earlier.has_access && !now.has_access) return true
+    return earlier.patterns !== null && patternsText(earlier) !== patternsText(now)
   })
+}
+
+function patternsText({ patterns, topic_patterns: topicPatterns }: VhostPermissions): string {
+  return JSON.stringify([patterns, topicPatterns])
 }
 
 /** Loads the permissions for all vhosts. Only the frame calls it. Returns undefined while loading. */
