@@ -1,6 +1,12 @@
 /** Copies the queue settings to the console and the columns of `list_queues` to ctl. Neither loads the node's code. */
 import { QUEUE_COLUMNS } from '../../packages/control/src/lists/list-queues.ts'
-import { ALL_SETTINGS, isApplied, OPERATOR_POLICY_KEYS, type Setting } from '../../packages/model/src/index.ts'
+import {
+  ALL_SETTINGS,
+  isApplied,
+  OPERATOR_POLICY_KEYS,
+  RATE_KEYS,
+  type Setting,
+} from '../../packages/model/src/index.ts'
 import { writeGenerated } from './write-generated.ts'
 
 /** One item per line, so that changes to different items do not conflict. */
@@ -23,7 +29,12 @@ const queueFields = ofQueues.flatMap((setting) => {
   return formField(setting, setting.argument).map((field) => (types.length === 1 ? { ...field, types } : field))
 })
 const streamFields = ofStreams.flatMap((setting) => formField(setting, setting.argument, setting.form?.streamHelp))
-const policyFields = ALL_SETTINGS.flatMap((setting) => formField(setting, setting.policy?.key))
+const policyFields = ALL_SETTINGS.flatMap((setting) => {
+  const key = setting.policy?.key
+  // A policy for streams is refused if it limits the delivery rate.
+  const limited = RATE_KEYS.includes(key ?? '') ? { types: ['all', 'queues', 'classic_queues', 'quorum_queues'] } : {}
+  return formField(setting, key).map((field) => ({ ...field, ...limited }))
+})
 const labels = ALL_SETTINGS.map(({ argument, label }) => [argument, label ?? null])
 
 writeGenerated(

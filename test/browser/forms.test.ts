@@ -120,7 +120,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await tour.open(['policies'], 'form=add')
       await field('Name').fill('wrong')
       await tour.addArgument('Mirror sync mode')
+      await tour.form.getByText('ha-sync-mode requires ha-mode.').waitFor()
       expect(await refusal('Mirror sync mode')).toBe('ha-sync-mode requires ha-mode.')
+      expect(await tour.form.getByText('ha-sync-mode requires ha-mode.').count(), 'the preview omits it').toBe(1)
       await tour.inspect('policy error')
       await field('Mirror sync mode').press('ArrowDown')
       expect(await field('Mirror sync mode').inputValue()).toBe('manual')
@@ -148,6 +150,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   })
 
   test('a form offers only the keys that its object accepts', async () => {
+    await tour.open(['policies'], 'form=add')
+    expect(await offered()).toContain('max-delivery-rate')
+    await field('Apply to').selectOption('streams')
+    expect(await offered()).not.toContain('max-delivery-rate')
     await tour.open(['policies'], 'kind=operator&form=add')
     expect(await offered()).toContain('max-length')
     expect(await offered()).not.toMatch(/ha-mode|dead-letter-exchange/)

@@ -1,5 +1,6 @@
 export { wasReplaced } from './apply/members/replaced-members.ts'
 export { isPinned } from './apply/mirroring.ts'
+export { RATE_KEYS } from './apply/policy.ts'
 export * from './arguments/admittance.ts'
 export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'

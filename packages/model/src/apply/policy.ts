@@ -25,7 +25,7 @@ import { changeInSteps, type Decision, keep, refuse, type Steps } from '../state
 import { place, withoutMirrors } from '../state/placement.ts'
 import type { MetadataState } from '../state/state.ts'
 
-const RATE_KEYS = ['max-delivery-rate', 'max-delivery-burst']
+export const RATE_KEYS = ['max-delivery-rate', 'max-delivery-burst']
 const TARGETS: ReadonlySet<string> = new Set<PolicyTarget>([
   'queues',
   'exchanges',

@@ -2,10 +2,11 @@
 
 import type { Policy, PolicyEffects } from '@warren/operations/types'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
 import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { ArgumentEditor } from '../../parts/form/argument-editor.tsx'
 import { argumentTable, rowsOf } from '../../parts/form/argument-values.ts'
+import { FormProblems } from '../../parts/form/field-problems.tsx'
 import { ChoiceField, TextField } from '../../parts/form/fields.tsx'
 import { Form, Panel, replaceWarning } from '../../parts/form/form.tsx'
 import { useVhost, VhostField } from '../../parts/form/vhost-choice.tsx'
@@ -97,7 +98,7 @@ export function PolicyForm({ kind, policy }: PolicyFormProps): JSX.Element {
           onChange={setPriority}
           isTrimmed
         />
-        <ArgumentEditor legend="Definition" known={KEYS[kind]} rows={rows} onChange={setRows} />
+        <ArgumentEditor legend="Definition" known={KEYS[kind]} type={target} rows={rows} onChange={setRows} />
         <PolicyPreview vhost={where} policy={problem === undefined ? previewed : undefined} />
       </Form>
     </Panel>
@@ -123,7 +124,9 @@ function PolicyPreview({ vhost, policy }: { readonly vhost: string; readonly pol
     policy === undefined ? undefined : apiPath('policy-preview', vhost),
     policy,
   )
-  if (error !== undefined && error.status === 400) return <Notice tone="fair" title={error.message} />
+  // After a refused submit, the form shows the same error beside its field.
+  const isShownByForm = useContext(FormProblems).problems.length > 0
+  if (error?.status === 400 && !isShownByForm) return <Notice tone="fair" title={error.message} />
   if (value === undefined) return null
   const { items, total, changed = total, overlapping_policies: overlapping = [] } = value
   return (
