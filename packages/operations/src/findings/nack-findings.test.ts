@@ -40,6 +40,7 @@ test.each([
   ['a queue that drops its oldest message', { outcome: 'drop' }, 0, 0],
   ['a nack during a failover', { cause: 'leaderChanged' }, 0, 0],
   ['a nack of a queue that was deleted', { queue: { vhost: '/', name: 'deleted' } }, 0, 0],
+  ['a nack of an earlier queue with the same name', { cause: 'queueDeleted' }, 0, 0],
   ['a nack that names no queue', { queue: undefined }, 0, 0],
 ])('the findings after %s', (_, event, nowMs, count) => {
   const cluster = new OperatorCluster('a')

@@ -9,10 +9,16 @@ import { type Finding, findingOf } from './finding.ts'
 /** The finding ends this long after the last nack. */
 const LAST_NACK_WITHIN_MS = 60_000
 
-/** A failure of a node or disk has a finding of its own, which ends with the failure, so its nacks are not reported. */
+/**
+ * A failure of a node or disk has a finding of its own, which ends with the failure, so its nacks are not reported. Nor
+ * are those of a deleted queue, because a new queue may have its name.
+ */
 export function nackFindings({ app }: Place, wallMs = Date.now()): readonly Finding[] {
   const isReported = ({ outcome, cause, lastAtMs }: RefusalEntry): boolean =>
-    outcome === 'nack' && CAUSES[cause].group !== 'failure' && wallMs - lastAtMs <= LAST_NACK_WITHIN_MS
+    outcome === 'nack' &&
+    cause !== 'queueDeleted' &&
+    CAUSES[cause].group !== 'failure' &&
+    wallMs - lastAtMs <= LAST_NACK_WITHIN_MS
   const findings = [...app.clients.refusalHistory.entries()].filter(isReported).flatMap((entry) => {
     const queue = app.metadata.queue(entry.vhost as VhostName, entry.queue as QueueName) // The names are only looked up.
     if (queue === undefined) return []
