@@ -7,7 +7,8 @@ import type { RefusalEvent } from '@warren/kernel'
 /** Warren's links name their connections as RabbitMQ's do, and send the same probes. */
 const PROBES: readonly { readonly connectionName: string; readonly error: RegExp }[] = [
   { connectionName: 'Shovel ', error: /^NOT_FOUND - no queue |^PRECONDITION_FAILED - invalid arg 'x-stream-offset'/ },
-  { connectionName: 'Federation link ', error: /^NOT_FOUND - no (?:queue|exchange) |type 'x-federation-upstream'$/ },
+  { connectionName: 'Federation link ', error: /^NOT_FOUND - no (?:queue|exchange) / },
+  { connectionName: 'Federation link ', error: /^[A-Z_]+ - \w+ exchange type 'x-federation-upstream'$/ },
 ]
 
 export function isLinkProbe({ outcome, client, detail }: RefusalEvent): boolean {
