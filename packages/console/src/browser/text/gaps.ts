@@ -1,4 +1,4 @@
-/** Words what a list or total may omit, so that the console never calls it empty or healthy by mistake. */
+/** Describes the data that a list or total may omit, so that the console never calls it empty or healthy by mistake. */
 import type { Availability } from '@warren/operations/types'
 
 /**
@@ -7,7 +7,7 @@ import type { Availability } from '@warren/operations/types'
  */
 export type Dependency = 'nodes' | 'vhosts' | 'users'
 
-export interface Sight {
+export interface Visibility {
   readonly availability: Availability
   /** The page covers several vhosts, and the user may lack permissions in some. */
   readonly mayLackVhosts: boolean
@@ -15,12 +15,14 @@ export interface Sight {
 }
 
 /** Undefined if nothing is missing. */
-export function gapText(dependsOn: readonly Dependency[], sight: Sight): string | undefined {
-  const { has_quorum: hasQuorum, missing_nodes: nodes } = sight.availability
+export function gapText(dependsOn: readonly Dependency[], visibility: Visibility): string | undefined {
+  const { has_quorum: hasQuorum, missing_nodes: nodes } = visibility.availability
   const omitted = [
     ...(dependsOn.includes('nodes') && nodes.length > 0 ? [`the data of ${nodes.join(', ')}`] : []),
-    ...(dependsOn.includes('vhosts') && sight.mayLackVhosts ? ['vhosts in which you have no permissions'] : []),
-    ...(dependsOn.includes('users') && !sight.isMonitor ? ['other users’ clients, which need the monitoring tag'] : []),
+    ...(dependsOn.includes('vhosts') && visibility.mayLackVhosts ? ['vhosts in which you have no permissions'] : []),
+    ...(dependsOn.includes('users') && !visibility.isMonitor
+      ? ['other users’ clients, which need the monitoring tag']
+      : []),
     ...(hasQuorum ? [] : ['changes since this node lost the quorum']),
   ]
   return omitted.length === 0 ? undefined : `Not included: ${omitted.join('; ')}.`

@@ -190,7 +190,7 @@ function RoutePreview({ vhost, followed }: PreviewProps): JSX.Element | null {
     <section class="preview" aria-label="Routing preview" aria-live="polite">
       {queues.length === 0 ? (
         <Notice tone="fair" title="The message is unroutable.">
-          {steps.length === 0 ? 'No binding matches, or comes close.' : undefined}
+          {steps.length === 0 ? 'No binding matches this message.' : undefined}
         </Notice>
       ) : (
         <h3>Destination queues</h3>

@@ -177,8 +177,10 @@ function Replicas({ queue }: { readonly queue: Queue }): JSX.Element {
   )
 }
 
-/** The API reports a paused queue as running, because it accepts messages. */
-/** Without a quorum, this node cannot tell whether a queue still serves its clients. */
+/**
+ * The API reports a paused queue as running, because it accepts messages. Without a quorum, this node cannot determine
+ * whether a queue still serves its clients.
+ */
 export function stateOf({ state, paused }: Queue): string | undefined {
   if (state === 'running' && availability.value?.has_quorum === false) return 'unknown'
   return paused === true && state === 'running' ? 'paused' : state
