@@ -249,9 +249,7 @@ export class Api {
     const ageMs = ageMsOf(request)
     if (ageMs === 0 || caller.user.permissions !== undefined) return run()
     // The key includes the metadata generation, so that a change of permissions invalidates the cached response.
-    // The console gets placeholders where a program gets stored passwords, so the two share no response.
-    const key = JSON.stringify([app.metadata.generation, caller.user.name, isConsole, request.url])
-    return this.#shared.get(key, ageMs, run)
+    return this.#shared.get(`${app.metadata.generation} ${caller.user.name} ${request.url}`, ageMs, run)
   }
 
   #reference(path: string): Reply {

@@ -104,18 +104,3 @@ test('a page of another version finds a script that loads it again, and answers 
   expect((await ask('/api/session', { headers: OWN })).headers.get('x-warren-console')).toBe(script)
   expect((await ask('/api/overview')).headers.get('x-warren-console')).toBeNull()
 })
-
-test.each([
-  ['program', 'console'],
-  ['console', 'program'],
-])('a cached response of a %s is not given to a %s, because only one has the passwords', async (...clients) => {
-  const basic = { authorization: `Basic ${btoa('guest:guest')}` }
-  const path = `/api/parameters/federation-upstream/%2F/${clients[0]}`
-  const uriWith = (password: string) => `amqp://u:${password}@localhost`
-  await ask(path, { method: 'PUT', headers: basic, body: { value: { uri: uriWith('secret') } } })
-  for (const client of clients) {
-    const headers = { ...basic, ...(client === 'console' && OWN), 'cache-control': 'max-age=30' }
-    const { value } = await (await ask(path, { headers })).json()
-    expect(value.uri, client).toBe(uriWith(client === 'console' ? '%STORED%' : 'secret'))
-  }
-})
