@@ -1,12 +1,11 @@
 import { IDLE_STATISTICS } from '@warren/broker'
-import { fail, ok } from '@warren/kernel'
+import { ok } from '@warren/kernel'
 import { NO_VHOST } from '@warren/shovel'
 import { describe, expect, test } from 'vitest'
 import {
   actingUser,
   countSlices,
   failure,
-  NO_QUORUM,
   OperatorCluster,
   STREAM,
   unwrap,
@@ -206,8 +205,8 @@ test.each([
 const KEPT = { node: 'rabbit@x', state: 'kept', messages: 2 }
 
 test.each([
-  [ok({ entries: [KEPT, KEPT] }), [{ facts: { messages: 4 } }]],
-  [fail(NO_QUORUM), []],
+  [{ entries: [KEPT, KEPT] }, [{ facts: { messages: 4 } }]],
+  [{ entries: [] }, []],
 ])('the kept messages %j give the findings %j', async (list, findings) => {
   const app = { metadata: { sites: { promotions: 1 } }, savedMessages: { list: async () => list } }
 
