@@ -236,6 +236,7 @@ export class MetadataService implements MetadataAccess {
       watch: this.#watch,
       promotions: this.#promotions,
       isRunning: () => this.#standing.isAnnounced,
+      awaitsFlags: () => this.requiredFlags.awaited !== undefined && !this.#host.isStandby(this.#options.self.id),
       health: () => this.#health.reportOf(this.#options.self.id),
       applicationLoad: () => this.#options.vitals?.(),
     })

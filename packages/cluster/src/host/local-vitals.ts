@@ -14,6 +14,7 @@ interface LocalVitalsOptions {
   readonly watch: PeerWatch
   readonly promotions: PromotionCount
   readonly isRunning: () => boolean
+  readonly awaitsFlags: () => boolean
   readonly health: () => PeerVitals['health']
   readonly applicationLoad: () => OwnVitals | undefined
 }
@@ -39,6 +40,7 @@ export class LocalVitals {
       generation: replica.metadata.lineages.length,
       ...promotions.reported,
       isRunning: isRunning(),
+      awaitsFlags: this.#options.awaitsFlags() || undefined,
       reachableNodes: watch.reachablePeers().map(({ node }) => node),
       health: this.#options.health(),
       isWriteBehind: replica.node.isWriteBehind || undefined,

@@ -67,6 +67,8 @@ export interface PeerVitals {
   readonly knownPromotions?: number | undefined
   /** Whether the node has announced itself and has not been declared down since. */
   readonly isRunning: boolean
+  /** Set while a primary node that has caught up waits for the required feature flags (REQUIRED-1). */
+  readonly awaitsFlags?: true | undefined
   /** The members of the same lineage that the node can reach. */
   readonly reachableNodes: readonly NodeId[]
   /** The number of client connections. */

@@ -52,3 +52,70 @@ test('the waiting nodes can forget a lost member, although none of them counts a
   cluster.until(() => starts.every((started) => started()?.ok), 'the remaining nodes start')
   expect(outcomes).toMatchObject([{ ok: true }])
 })
+
+/** Installs this release on nodes that have crashed, and starts them one after the other. */
+function upgrade(cluster, groups) {
+  cluster.featureFlags = FEATURE_FLAG_NAMES
+  for (const group of groups) {
+    for (const node of group) node.startOver()
+    cluster.run(5000)
+  }
+  const isRunning = ({ service, id, incarnation }) => service.current.member(id)?.incarnation === incarnation
+  cluster.until(() => groups.flat().every(isRunning), 'all nodes run')
+}
+
+test.each(['survivor', 'other'])(
+  'a pair upgrades after one node has continued alone, and the %s starts first',
+  (first) => {
+    const cluster = new TestCluster({ featureFlags: OLD_FLAGS })
+    const [survivor, other] = cluster.running('a', 'b')
+    other.crash()
+    cluster.run(10_000)
+    const { lineage } = survivor.service.status()
+    survivor.crash()
+
+    upgrade(cluster, first === 'survivor' ? [[survivor], [other]] : [[other], [survivor]])
+    expect(lineage).not.toBe(0)
+    for (const node of [survivor, other]) expect(node.service.status().lineage).toBe(lineage)
+  },
+)
+
+test('a pair that was stopped during a partition upgrades', () => {
+  const cluster = new TestCluster({ featureFlags: OLD_FLAGS })
+  const [a, b] = cluster.running('a', 'b')
+  cluster.network.cut(a.id, b.id)
+  cluster.network.cut(b.id, a.id)
+  cluster.until(() => a.service.isLeader && b.service.isLeader, 'both lead')
+  cluster.run(5000)
+  for (const node of [a, b]) node.crash()
+  cluster.network.heal()
+
+  upgrade(cluster, [[a, b]])
+  expect(a.service.current.hash()).toBe(b.service.current.hash())
+})
+
+/** One of three nodes was forced to continue, and then stopped too. Its name would lose a comparison of the sides. */
+function forcedCluster() {
+  const cluster = new TestCluster({ featureFlags: OLD_FLAGS })
+  const [forced, ...others] = cluster.running('c', 'a', 'b')
+  for (const node of cluster.nodes) node.crash()
+  forced.startOver({ forget: [] })
+  cluster.run(10_000)
+  const { lineage } = forced.service.status()
+  forced.crash()
+  return { cluster, forced, others, lineage }
+}
+
+const lineagesOf = ({ nodes }) => nodes.map(({ service }) => service.status().lineage)
+
+test('an outdated majority follows a forced node that has started first, and waits for the flags', () => {
+  const { cluster, forced, others, lineage } = forcedCluster()
+  upgrade(cluster, [[forced], others])
+  expect(lineagesOf(cluster)).toEqual([lineage, lineage, lineage])
+})
+
+test('a majority that has started first keeps its lineage, as it does without an upgrade', () => {
+  const { cluster, forced, others } = forcedCluster()
+  upgrade(cluster, [others, [forced]])
+  expect(lineagesOf(cluster)).toEqual([0, 0, 0])
+})

@@ -81,7 +81,7 @@ export class RequiredFlags {
     }
   }
 
-  /** Enables the flags once every member runs this release, because a downgrade is then impossible. */
+  /** `nodes` must be all members, because no earlier release can start afterwards. */
   #enable(nodes: readonly NodeId[]): void {
     const { metadata, log, propose } = this.#host
     const missing = this.#missing()

@@ -48,6 +48,7 @@ import {
   peersInOtherLineages,
   promotedPeers,
   reachesMajority,
+  runsLineage,
   wouldLoseChanges,
 } from './side-rules.ts'
 
@@ -226,7 +227,7 @@ export class PartitionMerge {
    */
   #isLeftBehind(others: readonly Peer[]): boolean {
     const host = this.#host
-    const isOldOneRun = host.peers().some(({ id }) => host.canReach(id) && host.vitals(id)?.isRunning === true)
+    const isOldOneRun = host.peers().some(({ id }) => host.canReach(id) && runsLineage(host, id))
     return !isOldOneRun && others.some(({ id }) => isAhead(host, id))
   }
 

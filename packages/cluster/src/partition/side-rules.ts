@@ -62,10 +62,18 @@ export function reachesMajority(host: ClusterHost): boolean {
   return reachable.length * 2 > voters.length
 }
 
+/**
+ * Whether the peer runs its lineage. A node that waits for the feature flags counts too: it cannot run before the members of
+ * earlier lineages have started, and their outdated majority would otherwise win against it.
+ */
+export function runsLineage(host: ClusterHost, id: NodeId): boolean {
+  const vitals = host.vitals(id)
+  return vitals?.isRunning === true || vitals?.awaitsFlags === true
+}
+
 /** Whether the peer is running in a lineage of a later generation. */
 export function isAhead(host: ClusterHost, id: NodeId): boolean {
-  const vitals = host.vitals(id)
-  return vitals?.isRunning === true && vitals.generation > host.ownVitals().generation
+  return runsLineage(host, id) && (host.vitals(id)?.generation ?? 0) > host.ownVitals().generation
 }
 
 /**

@@ -67,6 +67,7 @@ const messages: readonly ControlMessage[] = [
     promotions: 1,
     knownPromotions: 2,
     isRunning: true,
+    awaitsFlags: true,
     reachableNodes: ['b' as NodeId],
     connections: 3,
     alarms: ['memory'],
