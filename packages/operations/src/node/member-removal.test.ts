@@ -67,5 +67,5 @@ test('a removal is refused while the disabled feature flag prevents a restore (R
   expect(await refusalOf(cluster, 'b')).toBeUndefined()
 
   cluster.metadata.featureFlags.delete('warren_0.5.0')
-  expect(await refusalOf(cluster, 'b')).toContain('enable the feature flag warren_0.5.0')
+  expect(await refusalOf(cluster, 'b')).toContain('when that node has started with this release')
 })

@@ -6,7 +6,8 @@
 import type { Metadata, QueueRecord } from '@warren/model'
 
 const FLAG = 'warren_0.5.0'
-export const RESTORE_ADVICE = `To restore from that copy instead, first enable the feature flag ${FLAG}. If that is refused, start the node again.`
+/** No operator can enable the flag meanwhile, because the nodes wait for the member that is to be removed. */
+export const RESTORE_ADVICE = `A restore from that copy needs the feature flag ${FLAG}, which the nodes enable when that node has started with this release.`
 
 /** Of the queues that a removal deletes or leaves incomplete, those that would also lose their standby replica. */
 export function unrestorableCopies(metadata: Metadata, queues: readonly QueueRecord[]): readonly QueueRecord[] {
