@@ -251,7 +251,6 @@ export interface SetMemberRole {
   readonly role: MemberRole
 }
 
-/** Irreversible. From then on, every member may receive the flag's commands. */
 /**
  * Finishes an upgrade by a full stop (REQUIRED-2). The members' records list the flags of their previous release, so the
  * command names the `nodes` that support these.
@@ -262,6 +261,7 @@ export interface EnableAllFeatureFlags {
   readonly nodes: readonly NodeId[]
 }
 
+/** Irreversible. From then on, every member may receive the flag's commands. */
 export interface EnableFeatureFlag {
   readonly kind: 'enableFeatureFlag'
   readonly name: string
