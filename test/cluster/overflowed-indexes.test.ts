@@ -13,6 +13,7 @@ const WAIT = { timeout: 90_000, interval: 200 }
 const TEST_MS = 600_000
 const RANGE = 2 ** 32
 const AGEING_BYTES = 777
+const UNCONFIRMED = Array.from({ length: 100 }, (_, number) => `unconfirmed ${number}`)
 const ORDERS = Array.from({ length: 100 }, (_, number) => `order ${number}`)
 
 /** In the release's own code, a message of `AGEING_BYTES` uses up three ranges, as that many consumed messages would. */
@@ -70,7 +71,7 @@ async function crashedAfterOverflow() {
   expect(Number(index), 'the indexes have overflowed').toBeGreaterThan(4 * RANGE)
 
   for (const node of others) node.signal('SIGSTOP')
-  for (let number = 0; number < 100; number += 1) void send(channel, `unconfirmed ${number}`)
+  for (const text of UNCONFIRMED) void send(channel, text)
   expect(await send(channel, 'follows them in the log', 'unreplicated')).toBe(true)
   await Promise.all([first, ...others].map((node) => node.kill()))
   return { released, current }
@@ -96,13 +97,14 @@ function logsOf(nodes: readonly LocalNode[]): string {
 }
 
 /** A consumer on a mirror's node is served from that mirror's copy. */
-async function expectAllConfirmed(node: LocalNode, ignored = /^probe$/): Promise<void> {
+async function expectAllConfirmed(node: LocalNode, mayKeepUnconfirmed = false): Promise<void> {
   const channel = await channelTo(node)
   const { messageCount } = await channel.checkQueue('orders')
   const received: string[] = []
   await channel.consume('orders', (message) => received.push(String(message?.content).trim()))
   await expect.poll(() => received.length, WAIT).toBe(messageCount)
-  expect(received.filter((text) => !ignored.test(text))).toEqual(['ageing', 'confirmed before', ...ORDERS])
+  const kept = mayKeepUnconfirmed && received.includes(UNCONFIRMED[0]) ? UNCONFIRMED : []
+  expect(received.filter((text) => text !== 'probe')).toEqual(['ageing', 'confirmed before', ...kept, ...ORDERS])
   await channel.close()
 }
 
@@ -116,7 +118,7 @@ test('an upgraded cluster reuses no index, and reserves the used ranges', {
   await confirmOrders(others[0])
   await awaitInSync(first)
   // After a full stop the former leader may continue, and then keeps the messages that it had not confirmed.
-  await expectAllConfirmed(first, /^(?:probe|unconfirmed \d+)$/)
+  await expectAllConfirmed(first, true)
 
   await expect.poll(() => logsOf(current), WAIT).toContain('queue reserved more message indexes')
   await first.mustCtl('move_queue', 'orders', first.name)
