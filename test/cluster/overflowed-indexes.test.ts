@@ -13,15 +13,17 @@ const WAIT = { timeout: 90_000, interval: 200 }
 const TEST_MS = 600_000
 const RANGE = 2 ** 32
 const AGEING_BYTES = 777
+/** More than the epochs of a restart of all nodes, each of which brings a range of its own. */
+const USED_RANGES = 10
 const UNCONFIRMED = Array.from({ length: 100 }, (_, number) => `unconfirmed ${number}`)
 const ORDERS = Array.from({ length: 100 }, (_, number) => `order ${number}`)
 
-/** In the release's own code, a message of `AGEING_BYTES` uses up three ranges, as that many consumed messages would. */
+/** In the release's own code, a message of `AGEING_BYTES` uses up `USED_RANGES`, as that many consumed messages would. */
 const AGEING = `if (process.argv[1].endsWith('/server/src/main.ts')) {
   const { QueueMachine: { prototype } } = await import(new URL('../../queue/src/index.ts', 'file://' + process.argv[1]))
   const { enqueue } = prototype
   prototype.enqueue = function (position, bodyBytes, ...rest) {
-    if (bodyBytes === ${AGEING_BYTES}) setImmediate(() => this.skipTo(this.lastIndex + ${3 * RANGE}))
+    if (bodyBytes === ${AGEING_BYTES}) setImmediate(() => this.skipTo(this.lastIndex + ${USED_RANGES * RANGE}))
     return enqueue.call(this, position, bodyBytes, ...rest)
   }
 }`
@@ -68,7 +70,7 @@ async function crashedAfterOverflow() {
   expect(await send(channel, 'ageing'.padEnd(AGEING_BYTES))).toBe(true)
   expect(await send(channel, 'confirmed before')).toBe(true)
   const [, { index }] = JSON.parse(await first.mustCtl('-q', 'list_messages', 'orders', '--formatter', 'json'))
-  expect(Number(index), 'the indexes have overflowed').toBeGreaterThan(4 * RANGE)
+  expect(Number(index), 'the indexes have overflowed').toBeGreaterThan((1 + USED_RANGES) * RANGE)
 
   for (const node of others) node.signal('SIGSTOP')
   for (const text of UNCONFIRMED) void send(channel, text)
@@ -121,13 +123,14 @@ test('an upgraded cluster reuses no index, and reserves the used ranges', {
   await expectAllConfirmed(first, true)
 
   await expect.poll(() => logsOf(current), WAIT).toContain('queue reserved more message indexes')
-  await first.mustCtl('move_queue', 'orders', first.name)
-  await expect.poll(async () => (await factsOf(first))?.leader, WAIT).toBe(first.name)
+  const next = (await factsOf(first))?.leader === first.name ? others[0] : first
+  await first.mustCtl('move_queue', 'orders', next.name)
+  await expect.poll(async () => (await factsOf(first))?.leader, WAIT).toBe(next.name)
   const channel = await channelTo(first)
   await channel.purgeQueue('orders')
   await expect.poll(() => send(channel, 'in the next epoch'), WAIT).toBe(true)
   const [{ index }] = JSON.parse(await first.mustCtl('-q', 'list_messages', 'orders', '--formatter', 'json'))
-  expect(Math.floor(Number(index) / RANGE), 'the epoch begins after the reserved ranges').toBe(5)
+  expect(Math.floor(Number(index) / RANGE), 'the epoch begins after the reserved ranges').toBe(2 + USED_RANGES)
 })
 
 test('an upgraded mirror replaces the messages whose indexes the release has reused (REUSE-1)', {
