@@ -77,6 +77,7 @@ export type { StreamPlugin, StreamPluginHost } from './queues/directory/stream-p
 export type { DeduplicationFacts } from './queues/leader/admission.ts'
 export type { MessageMover, MoveOutcome, MoveTarget } from './queues/leader/browsing/message-mover.ts'
 export type { MessagePeek, PeekedMessage } from './queues/leader/browsing/message-peek.ts'
+export { UNACKED_SPANS_MAX, wasUnacked } from './queues/leader/counted-messages.ts'
 export { INDEX_MARGIN } from './queues/leader/indexes/index-reservations.ts'
 export { addToSums, type LeaderQueue, type ObservedQueue } from './queues/leader/leader-queue.ts'
 export { handleOf, type LocalHandle, publishUnitsOf } from './queues/leader/local-handle.ts'

@@ -140,15 +140,19 @@ export interface ConsumerFacts {
   readonly active: boolean
 }
 
+/** The first and the last index, both inclusive. */
+export type IndexSpan = readonly [number, number]
+
 /**
  * The ready and delayed messages that an operator has counted. An index is never reused, also not by a later leader, so
- * every later arrival lies above `last`. A message that was unacknowledged and has been requeued since usually lies
- * below `first`. With priorities it may lie within the range, so an action also stops after `count` messages.
+ * every later arrival lies above `last`. An action on the range also stops after `count` messages.
  */
 export interface MessageRange {
   readonly first: number
   readonly last: number
   readonly count: number
+  /** The spans with the messages that were unacknowledged, and so not counted. A requeued message in one is spared. */
+  readonly unacked?: readonly IndexSpan[] | undefined
 }
 
 /** Streams and remote handles report only the counters that are mandatory here. */

@@ -473,11 +473,14 @@ export class QueueMachine<Request extends ConsumerRequest<CreditSource>> {
     return this.#drops.purge(last, max)
   }
 
-  /** Drops the first `max` ready or delayed messages from index `first` to `last`, and returns their indexes. */
-  purgeBetween(first: number, last: number, max: number): readonly LogIndex[] {
-    const indexes = this.stored.waitingFrom(first, max).filter((index) => index <= last)
-    for (const index of indexes) this.#drops.purgeOne(index)
-    return indexes
+  /** Returns the indexes of the first `max` ready or delayed messages from index `first` to `last`. */
+  waitingBetween(first: number, last: number, max: number): readonly LogIndex[] {
+    return this.stored.waitingFrom(first, max).filter((index) => index <= last)
+  }
+
+  /** Drops a message that `waitingBetween` has returned in this turn. */
+  purgeOne(index: LogIndex): void {
+    this.#drops.purgeOne(index)
   }
 
   /** Ends up to `max` delayed and ready messages as if their TTL had passed. No message may be unloaded. */

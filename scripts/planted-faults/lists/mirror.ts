@@ -330,6 +330,13 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
     test: 'packages/broker/src/queues/leader/pump/sliced-work.test.ts',
   },
   {
+    name: 'mirror/purge-takes-uncounted-requeued-messages',
+    file: 'packages/broker/src/queues/leader/counted-messages.ts',
+    original: 'delayed.size, unacked }',
+    faulty: 'delayed.size }',
+    test: 'packages/broker/src/queues/leader/pump/sliced-work.test.ts',
+  },
+  {
     name: 'mirror/purge-ignores-the-counted-range',
     file: 'packages/broker/src/queues/leader/leader-queue.ts',
     original: 'this.#queue.purge(done, range)',

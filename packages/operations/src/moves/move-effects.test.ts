@@ -51,7 +51,9 @@ test.each([
   }
   const remote = { ...record, leader: 'older' }
   const { effects } = await check(action, input, { kind: 'dryRun' }, remote)
-  expect(effects.summary).toEqual([expect.stringContaining('runs an older version')])
+  expect(effects.summary[0]).toContain('runs an older version')
+  expect(effects.summary.at(-1)).toContain('the action has no limit')
+  expect(effects.unknown, 'the source, and the target of a move').toHaveLength(action === moveMessages ? 2 : 1)
 
   const confirmed = { positionOf: () => '1.3.3' }
   expect(await runOnQueue({ ...place, confirmed }, action, remote, input)).toMatchObject(failure('unavailable'))
@@ -59,8 +61,11 @@ test.each([
   expect(place.app.purgeQueue).not.toHaveBeenCalled()
 })
 
-test.each(['', '1.2', '1.x.3', '-1.2.3', '1.2.1e99'])('the position %j is refused', async (position) => {
-  const { place, record } = setUp(3)
-  const context = { ...place, confirmed: { positionOf: () => position } }
-  expect(await runOnQueue(context, moveMessages, record, MOVE)).toMatchObject(failure('invalid'))
-})
+test.each(['', '1.2', '1.x.3', '-1.2.3', '1.2.1e99', '1.9.3.4', '1.9.3.4-x', `1.9.3${'.4-5'.repeat(33)}`])(
+  'the position %j is refused',
+  async (position) => {
+    const { place, record } = setUp(3)
+    const context = { ...place, confirmed: { positionOf: () => position } }
+    expect(await runOnQueue(context, moveMessages, record, MOVE)).toMatchObject(failure('invalid'))
+  },
+)

@@ -44,13 +44,15 @@ export const countMove = defineQueueAction({
     const scan = await scanMove(app, record, order)
     const meanBodyBytes =
       numbers.messageBytesReady / Math.max(1, numbers.messagesReady + (numbers.messagesDelayed ?? 0))
-    if (scan.isComplete) return ok({ scan, range: scan.taken, meanBodyBytes })
+    const unacked = order.isCopy ? [] : waiting.unacked
+    if (scan.isComplete) return ok({ scan, range: { ...scan.taken, unacked }, meanBodyBytes })
 
     // A copy also takes the unacknowledged messages, which may precede the waiting ones.
     const unscanned =
       Math.max(0, waiting.count - scan.scannedWaiting) + (order.isCopy ? numbers.messagesUnacknowledged : 0)
     const count = Math.min(scan.taken.count + unscanned, countMaxOf(order))
-    return ok({ scan, range: { first: order.isCopy ? 0 : waiting.first, last: waiting.last, count }, meanBodyBytes })
+    const first = order.isCopy ? 0 : waiting.first
+    return ok({ scan, range: { first, last: waiting.last, count, unacked }, meanBodyBytes })
   },
 })
 
@@ -63,7 +65,11 @@ export async function moveEffects(
   // This count is exact for a queue of any length, whereas a scan has a time limit.
   if (to.kind === 'nowhere' && select.kind === 'all') return purgeEffects(context, queue, DELETED)
   const counted = await runOnQueue(context, countMove, queue, order)
-  if (!counted.ok) return ok(uncounted(queue))
+  if (!counted.ok) {
+    const text = 'the number of messages that the length limit or TTL of a destination drops'
+    const unknown = to.kind === 'nowhere' ? [] : [{ object: queueObject(queue), text }]
+    return ok(combinedEffects(uncounted(queue), { unknown }))
+  }
   return ok(
     combinedEffects(sourceEffects(queue, order, counted.value), await targetEffects(context, queue, to, counted.value)),
   )

@@ -11,6 +11,7 @@ import {
   type PeekedMessage,
   routingSource,
   TargetSelectors,
+  wasUnacked,
 } from '@warren/broker'
 import {
   contentExchange,
@@ -225,6 +226,7 @@ export function planOf(
   order: MoveOrder,
   message: PeekedMessage,
 ): MovePlan | MoveObstacle | 'not_matched' {
+  if (order.range !== undefined && wasUnacked(order.range, message.index, () => message)) return 'not_matched'
   const filter = 'filter' in order.select ? order.select.filter : undefined
   if (filter !== undefined && !matchesFilter(message, filter)) return 'not_matched'
   if (order.to.kind !== 'origin' || retainedFrom(record.name) !== SCHEDULE_QUEUE)

@@ -1,6 +1,7 @@
 /**
  * The one description of the effects of an action on messages and access. Every dry run returns it, the console's
- * dialog and `ctl --dry-run` show it, and a request that carries its `confirmation` does no more than it says.
+ * dialog and `ctl --dry-run` show it, and a request that carries its `confirmation` does no more than its
+ * `summary` says.
  */
 
 export type ObjectKind =
@@ -59,7 +60,7 @@ export type ConnectionEffect = {
 export type UnknownEffect = { readonly object: NamedObject; readonly text: string }
 
 /** The end of the counted messages of a queue. Only the queue's leader can interpret `position`. */
-export type QueuePosition = { readonly uid: number; readonly position: string }
+export type QueuePosition = { readonly uid: number; readonly object: NamedObject; readonly position: string }
 
 type EffectLists = {
   readonly messages: readonly MessageEffect[]

@@ -155,6 +155,11 @@ export class StoredMessages {
     return nearest([this.ready.near(from, false, max), delayed], false, max) as LogIndex[]
   }
 
+  /** As `near`, for the unacknowledged messages only. */
+  unackedNear(from: number, isBackwards: boolean, max: number): readonly number[] {
+    return this.#others[OTHER_STATES.indexOf('unacked')]?.near(from, isBackwards, max) ?? []
+  }
+
   /** Returns the indexes of the messages at these positions. Scans from the oldest message, O(n log n) at worst. */
   indexesAt(positions: ReadonlySet<number>): readonly LogIndex[] {
     const found: LogIndex[] = []

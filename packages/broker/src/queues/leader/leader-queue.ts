@@ -14,6 +14,7 @@ import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import type { DeduplicationFacts } from './admission.ts'
 import type { MessageMover } from './browsing/message-mover.ts'
 import type { MessagePeek } from './browsing/message-peek.ts'
+import { waitingRangeOf } from './counted-messages.ts'
 import type { MessageWaits } from './pump/message-waits.ts'
 import type { QueuePump } from './pump/queue-pump.ts'
 import { contentsOf, type LocalStatistics, type QueueContents } from './pump/queue-statistics.ts'
@@ -133,9 +134,7 @@ export class LeaderQueue {
 
   /** The messages that a purge would drop now. */
   waitingRange(): MessageRange {
-    const { stored, readyCount, delayed, lastIndex } = this.#queue.machine
-    const [first = lastIndex + 1] = stored.waitingFrom(0, 1)
-    return { first, last: lastIndex, count: readyCount + delayed.size }
+    return waitingRangeOf(this.#queue.machine)
   }
 
   /** Drops the messages of the range that are still ready or delayed, and reports their number. */

@@ -1,6 +1,7 @@
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
 import { DROPPED_MAX } from '../../../turn.ts'
+import { UNACKED_SPANS_MAX } from '../counted-messages.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import { RETURNED_MAX } from './sliced-work.ts'
 
@@ -160,6 +161,39 @@ test('a purge of a range takes no later message in place of a consumed one', asy
   consume(queue, sink)
   await cluster.quiet()
   expect(sink.seen).toEqual(['new'])
+})
+
+test.for([
+  [{}, 3],
+  [{}, 2 * UNACKED_SPANS_MAX + 10],
+  [{ 'x-queue-type': 'quorum' }, 3],
+  [{ 'x-delayed-retry-type': 'all', 'x-delayed-retry-min': 60_000 }, 3],
+])('a purge of a range spares the unacknowledged messages between counted ones: %j, %i', async ([table, length]) => {
+  const cluster = await QueueCluster.open('a')
+  const uid = await cluster.declare('q', 'a', { arguments: table })
+  const queue = cluster.handle('a', uid)
+  for (let at = 0; at < length; at += 1) cluster.publish('a', [queue], at % 2 === 0 ? 'counted' : 'held')
+  cluster.publish('a', [queue], 'fresh')
+  await cluster.quiet()
+  const taken = []
+  for (let at = 0; at < length; at += 1) taken.push((await cluster.take(queue)).index)
+  const requeue = (parity) => {
+    for (const index of taken.filter((_, at) => at % 2 === parity)) queue.settle(index, 'requeue')
+    return cluster.quiet()
+  }
+  await requeue(0)
+  const { operator } = cluster.node('a').directory.localQueue(uid)
+  const range = operator.waitingRange()
+  await requeue(1)
+
+  operator.purgeRange(range, () => {})
+  operator.endRetryDelays()
+  const sink = new TestSink()
+  consume(queue, sink)
+  await cluster.quiet()
+  expect(sink.seen.filter((text) => text === 'held*')).toHaveLength(Math.floor(length / 2))
+  // The last span covers several messages, of which it spares all that were requeued.
+  expect(sink.seen.filter((text) => text !== 'held*')).toEqual(length === 3 ? [] : Array(5).fill('counted*'))
 })
 
 test('a purge of a range drops its delayed messages, but no later ones', async () => {

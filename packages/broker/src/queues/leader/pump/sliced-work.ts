@@ -9,6 +9,7 @@ import type { Clock, LogIndex } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
 import type { MessageRange } from '../../../queue-operations.ts'
 import { DROPPED_MAX } from '../../../turn.ts'
+import { wasUnacked } from '../counted-messages.ts'
 
 /** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
 export const PUMP_BUDGET = 4096
@@ -26,7 +27,16 @@ interface Job {
 
 type SlicedMachine = Pick<
   QueueMachine<ConsumerRequest<CreditSource>>,
-  'isBlocked' | 'isInterrupted' | 'isOverfull' | 'lastIndex' | 'nextDeadlineMs' | 'pump' | 'purge' | 'purgeBetween'
+  | 'isBlocked'
+  | 'isInterrupted'
+  | 'isOverfull'
+  | 'lastIndex'
+  | 'nextDeadlineMs'
+  | 'pump'
+  | 'purge'
+  | 'purgeOne'
+  | 'stored'
+  | 'waitingBetween'
 >
 
 export class SlicedWork {
@@ -78,19 +88,26 @@ export class SlicedWork {
    * number, even if the queue closes first.
    */
   purge(range: MessageRange | undefined, done: (count: number) => void): void {
-    const { lastIndex } = this.#machine
+    const machine = this.#machine
+    const { lastIndex } = machine
     let from = range?.first ?? 0
     let count = 0
-    const dropSlice = (max: number): number => {
-      if (range === undefined) return this.#machine.purge(lastIndex, max)
-      const indexes = this.#machine.purgeBetween(from, range.last, Math.min(max, range.count - count))
+    const work = (max: number): number => {
+      if (range === undefined) {
+        const dropped = machine.purge(lastIndex, max)
+        count += dropped
+        return dropped
+      }
+
+      const indexes = machine.waitingBetween(from, range.last, max)
+      for (const index of indexes) {
+        if (count === range.count) return 0
+        if (wasUnacked(range, index, () => machine.stored.peek(index))) continue
+        machine.purgeOne(index)
+        count += 1
+      }
       from = (indexes.at(-1) ?? range.last) + 1
       return indexes.length
-    }
-    const work = (max: number): number => {
-      const dropped = dropSlice(max)
-      count += dropped
-      return dropped
     }
     // Taking a message by its index costs about as much as requeueing it.
     this.#jobs.push({ cost: range === undefined ? 1 : RETURN_COST, work })
