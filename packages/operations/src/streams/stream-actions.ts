@@ -6,7 +6,8 @@ import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX, type QueueRecord }
 import { z } from 'zod'
 import { shownNode } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
-import { defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
+import { confirmedRange, positionOf } from '../queues/counted-range.ts'
+import { type ActionContext, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
 import { type FoundEffects, queueObject } from '../registry/effects.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { askStream } from './stream-access.ts'
@@ -194,20 +195,28 @@ export const compactStream = defineQueueAction({
   ],
 })
 
-function firstKept(
-  place: Place,
+/** A confirmed truncation stops at the end of its counted messages, also if its time or offset lies beyond that. */
+async function firstKept(
+  place: ActionContext,
   queue: QueueRecord,
   { offset, time }: { readonly offset?: number | undefined; readonly time?: string | undefined },
-): Outcome<number> | Promise<Outcome<number>> {
+): Promise<Outcome<number>> {
   const timeMs = Date.parse(time ?? '')
   if ((offset === undefined) === (time === undefined)) return refusal('invalid', 'give either an offset or a time')
   if (time !== undefined && !(/^\d{4}-\d\d-\d\d/.test(time) && timeMs >= 0))
     return refusal('invalid', `'${time}' is not an ISO 8601 time, such as 2026-01-31T12:00Z`)
   const spec: OffsetSpec = offset === undefined ? { kind: 'timestamp', timeMs } : { kind: 'offset', offset }
-  return askStream<number>(place, queue, (stream, done) => stream.resolve(spec, done))
+  const range = confirmedRange(place, queue)
+  if (!range.ok) return range
+  const first = await askStream<number>(place, queue, (stream, done) => stream.resolve(spec, done))
+  if (!first.ok || range.value === undefined) return first
+  return ok(Math.min(first.value, range.value.first + range.value.count))
 }
 
-/** The messages before an offset. In a compacted stream, not every offset has a message. */
+/**
+ * The messages before an offset, or all that compaction may remove if `before` is Infinity. In a compacted stream, not
+ * every offset has a message.
+ */
 async function removalOf(
   place: Place,
   queue: QueueRecord,
@@ -215,7 +224,11 @@ async function removalOf(
 ): Promise<Outcome<FoundEffects>> {
   const status = await askStream<StreamStatus>(place, queue, (stream, done) => stream.status(done))
   if (!status.ok) return status
-  const count = Math.max(0, Math.min(before, status.value.endOffset) - status.value.firstOffset)
+  const { firstOffset: first, endOffset } = status.value
+  const count = Math.max(0, Math.min(before, endOffset) - first)
   const limit = queue.settings.stream?.compactionKey !== undefined && ({ at_most: true } as const)
-  return ok({ messages: [{ object: queueObject(queue), fate: 'lost', count, unacknowledged: 0, ...limit, reason }] })
+  return ok({
+    messages: [{ object: queueObject(queue), fate: 'lost', count, unacknowledged: 0, ...limit, reason }],
+    positions: before === Infinity ? [] : [positionOf(queue, { first, last: Math.max(0, first + count - 1), count })],
+  })
 }
