@@ -1,10 +1,11 @@
 /** Decides whether a request may run its action: a dry run never does, and a confirmed one only within its bound. */
+import { isDeepStrictEqual } from 'node:util'
 import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { z } from 'zod'
 import { type ActionContext, type EntryAction, type Outcome, refusal } from './action.ts'
 import { parseConfirmation } from './confirmation.ts'
-import { type Confirmed, combinedEffects, type Effects, type FoundEffects } from './effects.ts'
+import { type Confirmed, combinedEffects, type Effects, type FoundEffects, type NamedObject } from './effects.ts'
 import { reportEffects } from './effects-report.ts'
 import { parseActionInput } from './run-action.ts'
 
@@ -49,7 +50,14 @@ export async function verdictOn(
   const found = await dryRun(confirmed)
   if (!found.ok) return found
   if (confirmed === undefined) return ok({ kind: 'dryRun', effects: reportEffects(found.value) })
-  if (confirmed.covers(combinedEffects(found.value))) return ok({ kind: 'run', confirmed })
+  const all = combinedEffects(found.value)
+  if (confirmed.covers(all)) {
+    // The confirmation of many harms names no object, but it has just covered these messages.
+    const namesMessagesOf = (named: NamedObject): boolean =>
+      confirmed.namesMessagesOf(named) ||
+      [...all.messages, ...all.unknown].some(({ object }) => isDeepStrictEqual(object, named))
+    return ok({ kind: 'run', confirmed: { positionOf: confirmed.positionOf, namesMessagesOf } })
+  }
 
   // The next confirmation starts from the present, not from the positions of the refused one.
   const fresh = (found.value.positions ?? []).length === 0 ? found : await dryRun(undefined)

@@ -1,4 +1,6 @@
+import { ok } from '@warren/kernel'
 import { expect, test } from 'vitest'
+import { verdictOn } from './check-effects.ts'
 import { parseConfirmation } from './confirmation.ts'
 import { combinedEffects, queueObject } from './effects.ts'
 import { reportEffects } from './effects-report.ts'
@@ -43,6 +45,42 @@ test('the confirmation of many harms stays short, and covers only the same harms
   expect(effects).toMatchObject({ totals: { lost: 2000 }, omitted: 1500 })
   expect(covers({ messages }, { messages: messages.toReversed() })).toBe(true)
   expect(covers({ messages }, { messages: messages.with(1999, loss('other', 1)) })).toBe(false)
+})
+
+const MANY_DELETED = Array.from({ length: 300 }, (_, at) => ({
+  object: loss(`q${at}`, 0).object,
+  change: 'deleted',
+  reason: '',
+}))
+
+test('the deletion of many queues is limited by their total, whichever of them are empty', () => {
+  const deletion = (...messages) => ({ objects: MANY_DELETED, messages })
+  const confirmed = deletion(loss('q1', 5))
+
+  expect(reportEffects(confirmed).summary.at(-1)).toContain('the total has more than doubled')
+  expect(covers(confirmed, deletion(loss('q2', 4), loss('q3', 6)))).toBe(true)
+  expect(covers(confirmed, deletion(loss('q2', 5), loss('q3', 6)))).toBe(false)
+  expect(covers(confirmed, deletion(loss('not deleted', 1)))).toBe(false)
+  expect(covers(deletion(), deletion(loss('q1', 1)))).toBe(false)
+})
+
+test('a queue with messages does not count as empty in the confirmation of many harms', async () => {
+  const found = { objects: MANY_DELETED, messages: [loss('q1', 5)] }
+  const { confirmation } = reportEffects(found)
+
+  const { confirmed } = (await verdictOn({ kind: 'confirmed', confirmation }, async () => ok(found))).value
+
+  expect(confirmed.namesMessagesOf(loss('q1', 0).object)).toBe(true)
+  expect(confirmed.namesMessagesOf(loss('q2', 0).object)).toBe(false)
+})
+
+test('the summary says which counts can grow', () => {
+  const positions = [{ uid: 1, object: loss('source', 0).object, position: '7' }]
+  const lastOf = (found) => reportEffects(found).summary.at(-1)
+
+  expect(lastOf({ messages: [loss('source', 5)] })).toMatch(/^Messages that arrive .* a count has more than doubled/)
+  expect(lastOf({ messages: [loss('source', 5)], positions })).toMatch(/^5 messages/)
+  expect(lastOf({ messages: [loss('source', 5), loss('target', 1)], positions })).toMatch(/^A destination drops/)
 })
 
 test.each(['', 'x', btoa('[]'), btoa('[{"a":"b"},{}]')])('%j is not a confirmation', (text) => {

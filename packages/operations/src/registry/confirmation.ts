@@ -3,7 +3,8 @@
  *
  * It lists *harms*: an object with the kind of thing that happens to it, and for messages their number. A request
  * exceeds its confirmation if it has another harm, or more than twice as many messages in one. An exact number would
- * never hold for a busy queue; an action that can stop at a position uses that instead.
+ * never hold for a busy queue; an action that can stop at a position uses that instead. Beyond `HARMS_MAX`, it has only
+ * one digest of all harms, and the total of their messages.
  */
 import { createHash } from 'node:crypto'
 import { parseJson } from '@warren/kernel'
@@ -17,18 +18,20 @@ const FATES: readonly Fate[] = ['lost', 'dead_lettered', 'retained', 'moved']
 
 const CONTENT = z.tuple([z.record(z.string(), z.number()), z.record(z.string(), z.string())])
 
-/** The number of messages by the digest of a harm, and 0 for a harm without messages. */
+/** The number of messages by harm, and 0 for a harm without messages. */
 type Harms = ReadonlyMap<string, number>
 
 export interface Confirmation extends Confirmed {
   covers(effects: Required<FoundEffects>): boolean
 }
 
-export function confirmationOf(effects: Required<FoundEffects>): string {
-  const harms = harmsOf(effects)
-  const listed = harms.size > HARMS_MAX ? asOneHarm(harms) : harms
+/** `limitsTotal`: the token limits the total of the messages instead of each count. */
+export function confirmationOf(effects: Required<FoundEffects>): { token: string; limitsTotal: boolean } {
+  const limitsTotal = hasManyHarms(effects)
+  const listed = limitsTotal ? asOneHarm(effects) : digested(harmsOf(effects))
   const positions = effects.positions.map(({ uid, position }) => [uid, position])
-  return Buffer.from(JSON.stringify([Object.fromEntries(listed), Object.fromEntries(positions)])).toString('base64url')
+  const content = JSON.stringify([Object.fromEntries(listed), Object.fromEntries(positions)])
+  return { token: Buffer.from(content).toString('base64url'), limitsTotal }
 }
 
 /** Undefined for a text that no dry run has returned. */
@@ -43,20 +46,24 @@ export function parseConfirmation(text: string): Confirmation | undefined {
     [...harms].every(([harm, count]) => count <= (confirmed.get(harm) ?? -1) * GROWTH_MAX)
   return {
     positionOf: (uid) => positions.get(String(uid)),
-    namesMessagesOf: (object) => [...FATES, 'unknown'].some((fate) => confirmed.has(digest([fate, keyOf(object)]))),
+    namesMessagesOf: (object) =>
+      [...FATES, 'unknown'].some((fate) => confirmed.has(digest(JSON.stringify([fate, keyOf(object)])))),
     covers(effects) {
       // A queue that was declared again under its name has another uid, and so no confirmed position.
       if (!effects.positions.every(({ uid }) => positions.has(String(uid)))) return false
-      const harms = harmsOf(effects)
-      return allows(harms) || allows(asOneHarm(harms))
+      return (!hasManyHarms(effects) && allows(digested(harmsOf(effects)))) || allows(asOneHarm(effects))
     },
   }
+}
+
+function hasManyHarms({ messages, objects, access, connections, unknown }: Required<FoundEffects>): boolean {
+  return messages.length + objects.length + access.length + connections.length + unknown.length > HARMS_MAX
 }
 
 function harmsOf({ messages, objects, access, connections, unknown }: Required<FoundEffects>): Harms {
   const harms = new Map<string, number>()
   const add = (key: readonly unknown[], count = 0): void => {
-    const harm = digest(key)
+    const harm = JSON.stringify(key)
     harms.set(harm, (harms.get(harm) ?? 0) + count)
   }
   for (const { object, fate, count } of messages) add([fate, keyOf(object)], count)
@@ -68,10 +75,20 @@ function harmsOf({ messages, objects, access, connections, unknown }: Required<F
   return harms
 }
 
-/** Matches only the same set of harms. */
-function asOneHarm(harms: Harms): Harms {
-  const count = [...harms.values()].reduce((sum, one) => sum + one, 0)
-  return new Map([[digest([...harms.keys()].sort()), count]])
+function digested(harms: Harms): Harms {
+  return new Map(Array.from(harms, ([harm, count]) => [digest(harm), count]))
+}
+
+/**
+ * Matches only the same set of harms. The messages of a deleted queue count only towards the total, because some queue
+ * of a busy vhost always becomes empty or non-empty between two dry runs.
+ */
+function asOneHarm(effects: Required<FoundEffects>): Harms {
+  const nameOf = ({ object }: { readonly object: NamedObject }): string => JSON.stringify(keyOf(object))
+  const deleted = new Set(effects.objects.filter(({ change }) => change === 'deleted').map(nameOf))
+  const harms = harmsOf({ ...effects, messages: effects.messages.filter((effect) => !deleted.has(nameOf(effect))) })
+  const total = effects.messages.reduce((sum, { count }) => sum + count, 0)
+  return new Map([[digest([...harms.keys()].sort().join('\n')), total]])
 }
 
 function keyOf({ kind, vhost, name }: NamedObject): readonly unknown[] {
@@ -79,6 +96,6 @@ function keyOf({ kind, vhost, name }: NamedObject): readonly unknown[] {
 }
 
 /** 72 bits. */
-function digest(key: readonly unknown[]): string {
-  return createHash('sha256').update(JSON.stringify(key)).digest('base64url').slice(0, 12)
+function digest(text: string): string {
+  return createHash('sha256').update(text).digest('base64url').slice(0, 12)
 }

@@ -1,4 +1,5 @@
 /** Completes the effects that a dry run has found with their totals, their text and their confirmation. */
+import { isDeepStrictEqual } from 'node:util'
 import { confirmationOf } from './confirmation.ts'
 import {
   type AccessEffect,
@@ -43,6 +44,7 @@ export function reportEffects(found: FoundEffects): Effects {
   const lists = [messages, objects, access, connections, unknown]
   const harmless = lists.every((list) => list.length === 0)
   const losses = messages.filter(({ fate }) => fate === 'lost')
+  const { token, limitsTotal } = confirmationOf(all)
   const summary = [
     ...(harmless ? ['No messages or access will be lost.'] : []),
     ...sentences(unknown, ({ text }) => `Unknown: ${text}.`),
@@ -52,6 +54,7 @@ export function reportEffects(found: FoundEffects): Effects {
     ...sentences(access, accessText),
     ...sentences(connections, connectionText),
     ...sentences(notes, (note) => note),
+    ...growthTexts(all, limitsTotal),
   ]
   return {
     messages: messages.slice(0, ENTRIES_MAX),
@@ -64,7 +67,7 @@ export function reportEffects(found: FoundEffects): Effects {
     omitted: lists.reduce((sum, { length }) => sum + Math.max(0, length - ENTRIES_MAX), 0),
     harmless,
     summary,
-    confirmation: confirmationOf(all),
+    confirmation: token,
   }
 }
 
@@ -78,6 +81,17 @@ function sentences<Entry>(entries: readonly Entry[], textOf: (entry: Entry) => s
   const shown = entries.slice(0, SENTENCES_MAX).map((entry) => capitalised(textOf(entry)))
   const others = entries.length - shown.length
   return others === 0 ? shown : [...shown, `The list continues with ${counted(others, 'more entry', 'more entries')}.`]
+}
+
+/** The rule by which a confirmation limits the counts that no position fixes. */
+function growthTexts({ messages, positions }: Required<FoundEffects>, limitsTotal: boolean): readonly string[] {
+  const isFixed = ({ object }: MessageEffect): boolean => positions.some((at) => isDeepStrictEqual(at.object, object))
+  if (messages.every(isFixed)) return []
+  const growth =
+    positions.length === 0
+      ? 'Messages that arrive in the meantime are affected too.'
+      : 'A destination drops more messages if it fills in the meantime.'
+  return [`${growth} A confirmed action is refused if ${limitsTotal ? 'the total' : 'a count'} has more than doubled.`]
 }
 
 function totalText(lost: number, losses: readonly MessageEffect[]): string {

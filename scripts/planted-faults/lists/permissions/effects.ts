@@ -8,6 +8,6 @@ export const EFFECTS_FAULTS: readonly PlantedFault[] = [
     'omits-a-lower-limit': ['now.messages < old.messages || ', ''],
   }),
   ...faultsIn('permissions/effects', 'packages/operations/src/registry/confirmation.ts', PROPERTY, {
-    'ignores-the-confirmation': ['allows(harms) || allows(asOneHarm(harms))', 'true'],
+    'ignores-the-confirmation': ['allows(asOneHarm(effects))', 'true'],
   }),
 ]

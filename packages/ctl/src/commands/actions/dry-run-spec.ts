@@ -6,7 +6,7 @@ import type { CommandSpec, Invocation, OptionSpec, PartialSpec } from '../../spe
 const DRY_RUN: OptionSpec = { flags: '--dry-run', text: 'shows what would be lost, and changes nothing' }
 const CONFIRMATION: OptionSpec = {
   flags: '--confirmation <confirmation>',
-  text: 'from a dry run: refuses the command if it would now do more than that dry run showed',
+  text: 'from a dry run: refuses the command if it has other effects now, or a count has more than doubled',
 }
 
 /** A command that declares `--dry-run` itself keeps its own. */
@@ -33,7 +33,7 @@ function effectsText(effects: Json): string {
   const lines = [
     ...(Array.isArray(summary) ? summary : []),
     'This was a dry run: nothing was changed.',
-    `To allow no more than this, run the command with --confirmation ${confirmation}`,
+    `To confirm these effects, run the command with --confirmation ${confirmation}`,
   ]
   return `${lines.join('\n')}\n`
 }
