@@ -117,6 +117,19 @@ test('a queue whose leader does not respond has an unknown loss, not none', asyn
   expect(effects).toMatchObject({ harmless: false, messages: [], unknown: [{ object: { name: 'q' } }] })
 })
 
+test('the consumers on a node that does not respond are unknown, not none', async () => {
+  const cluster = withBacklog()
+  cluster.apply({ kind: 'addUser', name: 'amy', passwordHash: '', tags: [] })
+  const grant = { kind: 'setPermissions', user: 'amy', vhost: '/', configure: '', write: '', read: '.*' }
+  cluster.apply(grant)
+  expect((await effectsOf(cluster, { ...grant, read: '' })).unknown).toEqual([])
+
+  cluster.unreachable.add('a')
+
+  const { unknown } = await effectsOf(cluster, { ...grant, read: '' })
+  expect(unknown).toMatchObject([{ text: expect.stringContaining('the consumers') }])
+})
+
 test('deleting an exchange names the queues and exchanges that use it', async () => {
   const cluster = withBacklog({}, { 'x-dead-letter-exchange': 'dlx' })
   cluster.declareExchange('dlx', 'fanout')

@@ -48,7 +48,9 @@ export async function closingEffects(
   const cause = 'it is exclusive to a connection that is closed'
   const exclusive = exclusiveQueuesOf(place, closed).map((queue) => ({ queue, cause }))
   const pids = new Set(closed.map(({ pid }) => pid))
-  const abandoned = abandonedQueues(place, await listConsumers(place), ({ connection }) => pids.has(connection))
+  const abandoned = abandonedQueues(place, (await listConsumers(place)).consumers, ({ connection }) =>
+    pids.has(connection),
+  )
   const deletions = [...exclusive, ...abandoned.filter(({ queue }) => queue.exclusiveOwner === undefined)]
   return combinedEffects({ connections }, await deletionEffects(place, deletions))
 }
@@ -68,16 +70,18 @@ type Consumer = {
   readonly connection: string
 }
 
-async function listConsumers(place: Place): Promise<readonly Consumer[]> {
+/** `isComplete` is false if a node did not respond. */
+async function listConsumers(place: Place): Promise<{ consumers: readonly Consumer[]; isComplete: boolean }> {
   const [channels, consumers] = await Promise.all([
     gatherRows(place, { what: 'channels', columns: ['pid', 'connection', 'user'] }),
     gatherRows(place, { what: 'consumers', columns: ['vhost', 'queue_name', 'channel_pid'] }),
   ])
   const byPid = new Map(channels.rows.map((row) => [row['pid'], row]))
-  return consumers.rows.map(({ vhost, queue_name: queue, channel_pid: pid }) => {
+  const listed = consumers.rows.map(({ vhost, queue_name: queue, channel_pid: pid }) => {
     const { user, connection } = byPid.get(pid) ?? {}
     return { vhost, queue, user, connection } as Consumer // These columns are texts.
   })
+  return { consumers: listed, isComplete: channels.warnings.length + consumers.warnings.length === 0 }
 }
 
 /** The auto-delete queues all of whose consumers end. */
@@ -109,7 +113,7 @@ export async function revocationEffects(place: Place, { events, metadata }: Tria
     const record = changed.has(JSON.stringify([user, vhost])) ? metadata.user(user as UserName) : undefined // Only looked up.
     return record !== undefined && !mayAccess(metadata, record, { vhost, kind: 'queue', name: queue }, 'read')
   }
-  const consumers = await listConsumers(place)
+  const { consumers, isComplete } = await listConsumers(place)
   const ended = grouped(consumers.filter(ends), ({ user, vhost, queue }) => JSON.stringify([user, vhost, queue]))
   const objects = [...ended.values()].flatMap((group) =>
     group.slice(0, 1).map(({ user, vhost, queue: name }): ObjectEffect => {
@@ -117,5 +121,8 @@ export async function revocationEffects(place: Place, { events, metadata }: Tria
       return { object: { kind: 'queue', vhost, name }, change: 'harmed', reason }
     }),
   )
-  return combinedEffects({ objects }, await deletionEffects(place, abandonedQueues(place, consumers, ends)))
+  const text =
+    'the consumers that lose their read permission, and their auto-delete queues, because a node did not respond'
+  const unknown = isComplete ? [] : [{ object: { kind: 'node', vhost: null, name: place.node.name }, text } as const]
+  return combinedEffects({ objects, unknown }, await deletionEffects(place, abandonedQueues(place, consumers, ends)))
 }

@@ -1,5 +1,7 @@
 /** The effects of new settings on the messages that a queue already has. */
+import { ITEM_US } from '@warren/kernel'
 import { droppingExpiryMs, type Metadata, type QueueRecord, type QueueSettings } from '@warren/model'
+import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
@@ -20,19 +22,25 @@ export async function changeEffects(
   changes: readonly QueueChange[],
   metadata: Metadata,
 ): Promise<FoundEffects> {
-  const risky = changes.filter(dependsOnCounts)
-  const routes = new Map(risky.map(({ after }) => [after.uid, deadLetterRoute(metadata, after)]))
+  const slices = inSlices()
+  const risky: QueueChange[] = []
+  const routes = new Map<number, DeadLetterRoute>()
+  await slices.each(changes, ITEM_US.queueAnalysis, (change) => {
+    if (!dependsOnCounts(change)) return
+    risky.push(change)
+    routes.set(change.after.uid, deadLetterRoute(metadata, change.after))
+  })
   const targets = [...routes.values()].flatMap(limitedTargets)
   const counts = await countsOf(place, [...new Set([...risky.map(({ before }) => before), ...targets])])
 
   const parts: FoundEffects[] = []
   const arrivals = new Map<QueueRecord, number>()
-  for (const change of risky) {
+  await slices.each(risky, ITEM_US.queueAnalysis, (change) => {
     const { before, after } = change
     const numbers = counts.get(before.uid)
     if (numbers === undefined) {
       parts.push({ unknown: [unknownCount(place, before, 'drops')] })
-      continue
+      return
     }
     const route = routes.get(after.uid) ?? { kind: 'none' }
     const drops = lowersLimit(change) ? overflowOf(after.settings, numbers) : []
@@ -42,17 +50,17 @@ export async function changeEffects(
     const removals = removalsOf(change, numbers).map((drop) => ({ object, fate: 'lost', ...drop }) as const)
     parts.push(refusalsOf(change, numbers))
     parts.push(...drops.map((drop) => fateOf(change, route, drop, numbers)), { messages: removals })
-  }
+  })
 
   for (const [target, count] of arrivals) {
     if (count > 0) parts.push(displacedIn(place, metadata, { target, count }, counts.get(target.uid)))
   }
   const nameOf = (node: QueueRecord['leader']): string => metadata.member(node)?.name ?? node
-  const notes = changes.flatMap((change) => {
+  const notes = await slices.map(changes, ITEM_US.queueAnalysis, (change) => {
     const texts = settingTexts(change, nameOf)
     return texts.length === 0 ? [] : [`${objectText(queueObject(change.before))}: ${texts.join('; ')}.`]
   })
-  return joinedEffects([...parts, { notes }])
+  return joinedEffects([...parts, { notes: notes.flat() }])
 }
 
 /** The limits above which the queue drops its oldest messages. */

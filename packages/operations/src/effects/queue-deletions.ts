@@ -1,6 +1,8 @@
 /** The effects of deleting queues. */
+import { ITEM_US } from '@warren/kernel'
 import { isTransactionQueue, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
 import { lastKnownSizes } from '../cluster/last-known-sizes.ts'
+import { inSlices } from '../node/activity.ts'
 import type { LastKnownSize } from '../node/last-sizes.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
@@ -16,7 +18,9 @@ export async function deletionEffects(place: Place, deletions: readonly QueueDel
   const counts = await countsOf(place, queues)
   const lastSizes = await lastKnownSizes(place, queues) // Another node may have measured a queue that is down.
   return joinedEffects(
-    deletions.map((one) => effectsOfOne(place, one, counts.get(one.queue.uid), lastSizes.get(one.queue.uid))),
+    await inSlices().map(deletions, ITEM_US.queueAnalysis, (one) =>
+      effectsOfOne(place, one, counts.get(one.queue.uid), lastSizes.get(one.queue.uid)),
+    ),
   )
 }
 
