@@ -156,7 +156,12 @@ function Actions({ vhost, name }: ObjectName): JSX.Element {
   return (
     <>
       <FormLink form="change">Edit</FormLink>
-      <ActionButton label="Restart" method="DELETE" path={apiPath('shovels', 'vhost', vhost, name, 'restart')} />
+      <ActionButton
+        label="Restart"
+        method="DELETE"
+        path={apiPath('shovels', 'vhost', vhost, name, 'restart')}
+        effectsDialog={{ title: `Restart shovel ${name}?`, vhost, button: 'Restart shovel' }}
+      />
       <button type="button" class="danger" onClick={() => confirmDelete({ vhost, name })}>
         Delete
       </button>
