@@ -196,3 +196,21 @@ test('ctl prints the same sentences, and obeys a confirmation', async () => {
   await cluster.node(2).mustCtl('purge_queue', 'ctl', '--confirmation', confirmation)
   expect(await bodies('ctl')).toEqual(['new0'])
 })
+
+test('set_permissions_globally changes nothing in a dry run, and only what was confirmed', async () => {
+  const node = cluster.node(2)
+  await node.mustCtl('add_user', 'amy', 'secret')
+  await node.mustCtl('set_permissions', 'amy', '', '', '^a')
+  const command = ['set_permissions_globally', 'amy', '', '', '^b']
+  const readPattern = async () => (await cluster.ask(2, '/permissions/%2F/amy')).value.read
+  const tokenIn = (output: string) => /--confirmation (\S+)/.exec(output)[1]
+
+  const output = await node.mustCtl(...command, '--dry-run')
+  expect(output).toContain("will lose the read pattern '^a' (replaced by '^b')")
+  expect(await readPattern()).toBe('^a')
+
+  await node.mustCtl('set_permissions', 'amy', '', '', '^c')
+  await expect(node.mustCtl(...command, '--confirmation', tokenIn(output))).rejects.toThrow('more than was confirmed')
+  await node.mustCtl(...command, '--confirmation', tokenIn(await node.mustCtl(...command, '--dry-run')))
+  expect(await readPattern()).toBe('^b')
+})

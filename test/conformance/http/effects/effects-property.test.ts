@@ -2,6 +2,7 @@
 import { type Broker, startBroker } from '@warren/server'
 import { connect } from 'amqplib'
 import fc from 'fast-check'
+import { connectAsync } from 'mqtt'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dryRunClient } from './dry-run-client.ts'
 
@@ -13,7 +14,7 @@ let api: ReturnType<typeof dryRunClient>
 let worlds = 0
 
 beforeAll(async () => {
-  broker = await startBroker({ http: true, nodes: 2 })
+  broker = await startBroker({ http: true, nodes: 2, protocols: ['mqtt'] })
   api = dryRunClient(broker.nodes[1]) // The queues are on the other node.
 })
 afterAll(() => broker.stop())
@@ -32,8 +33,11 @@ const QUEUE = fc.record({
     { 'x-overflow': 'reject-publish' },
   ),
 })
-/** The policy `cap` has the limit `cap`, and `big` overrides it. `isExclusive` adds a queue of the user's connection. */
-const STATE = fc.record({ a: QUEUE, b: QUEUE, cap: LIMIT, isExclusive: fc.boolean() })
+/**
+ * The policy `cap` has the limit `cap`, and `big` overrides it. `isExclusive` adds a queue of the user's connection.
+ * `forDevice` messages wait for an MQTT client that is offline.
+ */
+const STATE = fc.record({ a: QUEUE, b: QUEUE, cap: LIMIT, isExclusive: fc.boolean(), forDevice: fc.constantFrom(0, 4) })
 
 const limited = (max, pattern = '^[ab]$') => ({
   pattern,
@@ -61,6 +65,7 @@ const ACTION = fc.oneof(
     { request: ['DELETE', '/policies/V/big'] },
     { request: ['DELETE', '/vhosts/V'] },
     { request: ['DELETE', '/users/V'] },
+    { request: ['DELETE', '/mqtt/sessions/V/device'] },
   ),
   fc.constantFrom(
     { request: ['DELETE', '/policies/V/cap'] },
@@ -108,6 +113,18 @@ async function openWorld(state) {
     await own.channel.assertQueue('private', { exclusive: true })
     await publish('private', 2, own)
   }
+  const login = { username: `${vhost}:guest`, password: 'guest' }
+  const device = await connectAsync(broker.urls.mqtt, {
+    ...login,
+    clientId: 'device',
+    clean: false,
+    reconnectPeriod: 0,
+  })
+  await device.subscribeAsync('news', { qos: 1 })
+  await device.endAsync()
+  await expect.poll(async () => (await api.must('GET', `/vhosts/${vhost}/connections`)).length, SETTLED).toBe(2)
+  for (let at = 0; at < state.forDevice; at += 1) channel.publish('amq.topic', 'news', Buffer.from('m'))
+  await channel.waitForConfirms()
 
   /** The number of messages in each queue. */
   const census = async () => {
