@@ -41,13 +41,13 @@ function effectsOfOne(
   const reason = cause ?? ownCause(queue)
   // The entries of a transaction queue include decisions, which are not messages.
   const limit = isTransactionQueue(queue.name) && ({ at_most: true } as const)
+  // Consumers are a harm, so that one that attaches after the dry run stops the deletion of an unused queue.
+  if (cause === undefined && consumers > 0) {
+    objects.push({ object, change: 'harmed', reason: `its consumers (${consumers}) are cancelled` })
+  }
   return {
     objects,
     messages: [{ object, fate: 'lost', count: messagesIn(numbers), unacknowledged, ...limit, reason }],
-    notes:
-      cause === undefined && consumers > 0
-        ? [`Consumers of queue '${queue.name}' that are cancelled: ${consumers}.`]
-        : [],
   }
 }
 

@@ -67,6 +67,19 @@ test('a queue that was confirmed as empty is not deleted once it has messages', 
   expect((await api.confirmed(refusal.json.effects, 'DELETE', '/queues/%2F/fills')).status).toBe(204)
 })
 
+test('a queue that was confirmed as unused is not deleted once it has a consumer', async () => {
+  const channel = await openChannel()
+  await channel.assertQueue('unused')
+  const unused = await api.dryRun('DELETE', '/queues/%2F/unused')
+  await channel.consume('unused', () => undefined)
+
+  const { status, json } = await api.confirmed(unused, 'DELETE', '/queues/%2F/unused')
+
+  expect(status).toBe(409)
+  expect(json.effects.summary.join()).toContain('its consumers (1) are cancelled')
+  expect((await api.confirmed(json.effects, 'DELETE', '/queues/%2F/unused')).status).toBe(204)
+})
+
 test('a quorum queue that was confirmed as empty is deleted', async () => {
   await api.must('PUT', '/queues/%2F/idle', { durable: true, arguments: { 'x-queue-type': 'quorum' } })
   const effects = await api.dryRun('DELETE', '/queues/%2F/idle')
