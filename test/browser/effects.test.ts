@@ -140,12 +140,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await api('GET', 'permissions/%2F/amy')).toMatchObject({ write: '.*' })
   })
 
-  test('the only administrator is asked before losing the tag', async () => {
+  test('the only administrator cannot remove their own tag', async () => {
     await tour.open(['users', 'guest'], 'form=change')
     await tour.form.getByLabel('administrator').uncheck()
     await press('Save user')
-    await shows("User 'guest' will lose the tag administrator")
-    await cancel()
+    await tour.form.getByText('administrator could sign in').waitFor()
+    expect(tour.complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
     expect(await api('GET', 'users/guest')).toMatchObject({ tags: ['administrator'] })
   })
 })
