@@ -331,7 +331,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/purge-takes-uncounted-requeued-messages',
-    file: 'packages/broker/src/queues/leader/counted-messages.ts',
+    file: 'packages/broker/src/queues/leader/pump/counted-messages.ts',
     original: 'delayed.size, unacked }',
     faulty: 'delayed.size }',
     test: 'packages/broker/src/queues/leader/pump/sliced-work.test.ts',

@@ -6,7 +6,6 @@ import { z } from 'zod'
 import { JOB_OPTIONS, JOB_USAGE } from '../messages/message-options.ts'
 import type { JobFacts, MoveDestination } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
-import { confirmedRange } from '../queues/counted-range.ts'
 import {
   type ActionContext,
   defineAction,
@@ -18,6 +17,7 @@ import {
   seesVhost,
   unavailable,
 } from '../registry/action.ts'
+import { confirmedRange } from '../registry/counted-range.ts'
 import type { FoundEffects } from '../registry/effects.ts'
 import { runningNodeNamed, runOnAllNodes, runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { MOVE_FORM } from './move-bodies.ts'

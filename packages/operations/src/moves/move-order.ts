@@ -4,7 +4,7 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { z } from 'zod'
 import { MESSAGE_FILTER, type MessageFilter } from '../messages/message-view.ts'
 import type { MoveDestination, MoveObstacle, SkipReason } from '../node/jobs.ts'
-import { MESSAGE_RANGE } from '../queues/counted-range.ts'
+import { MESSAGE_RANGE } from '../registry/counted-range.ts'
 import { exchangeName } from '../registry/fields.ts'
 
 const SELECTION = z.discriminatedUnion('kind', [

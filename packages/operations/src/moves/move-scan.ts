@@ -6,7 +6,7 @@ import type { QueueRecord } from '@warren/model'
 import { TimedSlices } from '../node/activity.ts'
 import type { MoveObstacle } from '../node/jobs.ts'
 import type { AppControl } from '../node/node-control.ts'
-import { EMPTY_RANGE } from '../queues/counted-range.ts'
+import { EMPTY_RANGE } from '../registry/counted-range.ts'
 import { countMaxOf, planOf, selectedIndexes } from './move-job.ts'
 import type { MoveForecast, MoveOrder } from './move-order.ts'
 

@@ -4,10 +4,17 @@ import { ok } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineQueueAction, type Outcome, unavailable } from '../registry/action.ts'
+import {
+  confirmedRange,
+  EMPTY_RANGE,
+  MESSAGE_RANGE,
+  positionOf,
+  unackedNotes,
+  uncounted,
+} from '../registry/counted-range.ts'
 import { type FoundEffects, queueObject } from '../registry/effects.ts'
 import { runOnQueue } from '../registry/run-action.ts'
 import { askStream } from '../streams/stream-access.ts'
-import { confirmedRange, EMPTY_RANGE, MESSAGE_RANGE, positionOf, unackedNotes, uncounted } from './counted-range.ts'
 
 type Waiting = { readonly range: MessageRange; readonly unacknowledged: number }
 

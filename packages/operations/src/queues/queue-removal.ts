@@ -4,7 +4,7 @@ import { assertNever } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 import { type ActionContext, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { confirmedRange } from './counted-range.ts'
+import { confirmedRange } from '../registry/counted-range.ts'
 import { purgeCounted, purgeEffects } from './purge-effects.ts'
 
 export const purgeQueue = defineQueueAction({

@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink } from '../../../../test-support/queue-cluster.ts'
 import { DROPPED_MAX } from '../../../turn.ts'
-import { UNACKED_SPANS_MAX } from '../counted-messages.ts'
 import type { LocalQueue } from '../local-queue.ts'
+import { UNACKED_SPANS_MAX } from './counted-messages.ts'
 import { RETURNED_MAX } from './sliced-work.ts'
 
 test('what comes back by the thousand comes a part in each turn, and whole and in order for everybody', async () => {

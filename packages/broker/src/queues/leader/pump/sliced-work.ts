@@ -9,7 +9,7 @@ import type { Clock, LogIndex } from '@warren/kernel'
 import type { ConsumerRequest, CreditSource, QueueMachine } from '@warren/queue'
 import type { MessageRange } from '../../../queue-operations.ts'
 import { DROPPED_MAX } from '../../../turn.ts'
-import { wasUnacked } from '../counted-messages.ts'
+import { wasUnacked } from './counted-messages.ts'
 
 /** Deliveries per queue and turn: enough to fill an outbox, few enough that a full queue does not stall its neighbours. */
 export const PUMP_BUDGET = 4096

@@ -1,6 +1,6 @@
 /** Describes the messages that wait in a queue now, so that a later purge or move can be limited to them. */
 import type { QueueMachine, StoredMessage } from '@warren/queue'
-import type { IndexSpan, LocalRequest, MessageRange } from '../../queue-operations.ts'
+import type { IndexSpan, LocalRequest, MessageRange } from '../../../queue-operations.ts'
 
 /** A confirmation carries the spans in an HTTP header, in which this many take about 1 KiB. */
 export const UNACKED_SPANS_MAX = 32

@@ -6,9 +6,9 @@ import { type MessageRange, UNACKED_SPANS_MAX } from '@warren/broker'
 import { ok } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { z } from 'zod'
-import { type ActionContext, type Outcome, refusal } from '../registry/action.ts'
-import { type FoundEffects, type QueuePosition, queueObject } from '../registry/effects.ts'
-import { objectText } from '../registry/effects-report.ts'
+import { type ActionContext, type Outcome, refusal } from './action.ts'
+import { type FoundEffects, type QueuePosition, queueObject } from './effects.ts'
+import { objectText } from './effects-report.ts'
 
 const NUMBER = z.int().nonnegative()
 export const MESSAGE_RANGE = z.object({
