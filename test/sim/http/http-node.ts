@@ -83,6 +83,7 @@ export class HttpNode {
       request: { socket, method },
       query: new URLSearchParams(),
       caller: { user: { name: user, tags: ['management'] }, peerHost: '127.0.0.1' },
+      intent: { kind: 'run' },
       raw: Buffer.from(JSON.stringify(body)),
       holdResponse: () => true,
     } as unknown as Call // All that these endpoints ask of it.
