@@ -56,7 +56,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await dialog.getByText(/guest.* the present password/).waitFor()
     await dialog.getByLabel('to confirm').fill('import')
     await dialog.getByRole('button', { name: 'Import' }).click()
-    await dialog.waitFor({ state: 'hidden' })
+    // The file replaces the user's own password hash, which ends the session and hides the dialog during the import.
+    const bindings = async () => (await console.api('GET', 'definitions')).bindings
+    await expect.poll(bindings).toHaveLength(5)
+    await expect.poll(() => console.api('GET', 'parameters/shovel')).toHaveLength(1)
 
     expect(await console.api('GET', 'queues/shop/orders.eu')).toMatchObject({ type: 'quorum' })
     expect(await console.api('GET', 'parameters/shovel/shop/to-archive')).toMatchObject({ name: 'to-archive' })

@@ -62,7 +62,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page } = tour
     page.on('request', (request) => pending.add(request))
     for (const event of ['requestfinished', 'requestfailed']) page.on(event, (request) => pending.delete(request))
-    page.on('framenavigated', () => pending.clear())
+    // A new document abandons the requests of the old one. A page that only rewrites its fragment does not.
+    let search = ''
+    page.on('framenavigated', (frame) => {
+      const before = search
+      search = new URL(frame.url()).search
+      if (search !== before) pending.clear()
+    })
   })
   afterAll(async () => {
     await device?.endAsync(true)
@@ -135,11 +141,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
   /** Returns the page's text once all its requests have been answered. A new query makes the browser load the page. */
   let loadCount = 0
-  async function reload(address: string): Promise<string> {
+  async function reload(address: string, awaited = ''): Promise<string> {
     const { page } = tour
     loadCount += 1
     await page.goto(`${tour.base}?${loadCount}#/${address}`)
-    await main().waitFor()
+    await (awaited === '' ? main() : main().getByText(awaited).first()).waitFor()
     await until(`#/${address} has loaded`, async () => {
       const wasIdle = pending.size === 0
       const drawn = await page.evaluate(`new Promise((done) => requestAnimationFrame(() => setTimeout(() =>
@@ -158,7 +164,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   async function faultsOfEveryPage(mustSay = ''): Promise<readonly string[]> {
     const faults: string[] = []
     for (const address of addresses) {
-      const text = await reload(address)
+      const text = await reload(address, mustSay)
       const fields = await tour.page.evaluate(
         "[...document.querySelectorAll('input, textarea')].map(({ value }) => value)",
       )
