@@ -46,11 +46,20 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     const connection = (await api('GET', 'connections?page=1&name=web-shop')).items[0].name
     const examples = {
-      ...{ queues: ['shop', 'orders'], streams: ['shop', 'events'], exchanges: ['shop', 'sales'] },
-      ...{ connections: [connection], channels: [`${connection} (1)`], nodes: [cluster.node(1).name] },
-      ...{ mqtt: ['shop', 'sensor-1'], 'mqtt-retained': ['shop', 'state'], policies: ['shop', 'federated'] },
-      ...{ users: ['link'], vhosts: ['shop'], 'federation-upstreams': ['shop', 'main'] },
-      ...{ shovels: ['shop', 'copies'], 'dynamic-shovels': ['shop', 'copies'] },
+      queues: ['shop', 'orders'],
+      streams: ['shop', 'events'],
+      exchanges: ['shop', 'sales'],
+      connections: [connection],
+      channels: [`${connection} (1)`],
+      nodes: [cluster.node(1).name],
+      mqtt: ['shop', 'sensor-1'],
+      'mqtt-retained': ['shop', 'state'],
+      policies: ['shop', 'federated'],
+      users: ['link'],
+      vhosts: ['shop'],
+      'federation-upstreams': ['shop', 'main'],
+      shovels: ['shop', 'copies'],
+      'dynamic-shovels': ['shop', 'copies'],
     }
     const paths = (await consoleRoutes(tour.page)).map(([first, length]) => {
       const rest = length === 0 ? [] : examples[first]
