@@ -280,7 +280,9 @@ export function tlsOf<Group extends TlsGroup>(
     notices?.push(
       `${key}.verify = verify_peer refuses clients without a certificate. To accept them, set ${key}.fail_if_no_peer_cert = false`,
     )
-  if (asksCertificate && caCertFile === undefined && group !== 'https' && group !== 'metricsTls') {
+  // An operator who leaves the certificate to `ssl_options` expects its CAs too, and not the system's.
+  const mayTrustSystem = (group === 'https' || group === 'metricsTls') && owner === group
+  if (asksCertificate && caCertFile === undefined && !mayTrustSystem) {
     // A certificate can authenticate a user, so trusting the system's CAs would admit any holder of a public
     // certificate.
     problems.push(`${key}.verify = verify_peer needs ${key}.cacertfile`)

@@ -54,8 +54,10 @@ describe.each([
     expect(given.warnings).toEqual([])
   })
 
-  test('does not trust the client CAs of ssl_options', () => {
-    expect(config(`${shared}\n${group}.verify = verify_peer`)[field].tls.caCertFile).toBeUndefined()
+  test('needs CAs of its own in order to verify clients', () => {
+    const verifying = `${shared}\n${group}.verify = verify_peer`
+    expect(problems(verifying)).toEqual([`${group}.verify = verify_peer needs ${group}.cacertfile`])
+    expect(config(`${verifying}\n${group}.cacertfile = /own-ca`)[field].tls.caCertFile).toBe('/own-ca')
   })
 
   test('inherits nothing if it has its own certificate', () => {
