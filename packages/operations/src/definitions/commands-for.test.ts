@@ -79,9 +79,7 @@ test('an unchanged password keeps its salt', () => {
   const change = { kind: 'changePassword', name: 'guest', passwordHash: 'salted hash of x' }
   cluster.apply(change)
 
-  expect(unwrap(read('users', { name: 'guest', tags: [], password: 'x' }, {}, cluster)).commands).toMatchObject([
-    { kind: 'setUserTags' },
-  ])
+  expect(unwrap(read('users', { name: 'guest', tags: [], password: 'x' }, {}, cluster)).commands).toContainEqual(change)
 })
 
 test('a password hash from RabbitMQ must at least be base64', () => {

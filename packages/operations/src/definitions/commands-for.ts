@@ -121,8 +121,9 @@ function userCommands(context: ImportContext, item: JsonObject): readonly Comman
   for (const warning of tags.flatMap((tag) => userTagWarning(tag) ?? [])) context.warn(warning)
   const limits = limitCommands({ kind: 'user', name }, objectField(item, 'limits'))
   if (known !== undefined) {
-    const password: Command[] =
-      passwordHash === known.passwordHash ? [] : [{ kind: 'changePassword', name, passwordHash }]
+    // An equal hash is set too, because an earlier entry of the same batch may change it.
+    const hasPasswordKey = item['password'] !== undefined || item['password_hash'] !== undefined
+    const password: Command[] = hasPasswordKey ? [{ kind: 'changePassword', name, passwordHash }] : []
     return [...limits, ...password, { kind: 'setUserTags', name, tags }]
   }
   const byVhost = objectField(item, 'permissions')
