@@ -5,7 +5,7 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { API, type Symbol as Member, SymbolFlags, type Type, TypeFlags } from 'typescript/unstable/sync'
+import { API, type Symbol as Member, SymbolFlags, type Type, TypeFlags } from 'typescript/sync'
 import * as migration from '../../packages/migration/src/index.ts'
 import * as operations from '../../packages/operations/src/index.ts'
 
@@ -25,7 +25,7 @@ const PRIMITIVES = [
 ] as const
 
 const api = new API({ cwd: ROOT })
-const project = api.updateSnapshot({ openProject: join(ROOT, 'tsconfig.json') }).getProjects()[0]
+const project = api.createSnapshot({ openProjects: [join(ROOT, 'tsconfig.json')] }).getProjects()[0]
 const file = project?.program.getSourceFile(SOURCE)
 if (project === undefined || file === undefined) throw new Error(`the compiler did not load ${SOURCE}`)
 const { checker } = project

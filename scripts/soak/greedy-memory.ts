@@ -82,7 +82,7 @@ async function run(node: LocalNode, { seconds, seed, log }: GreedyOptions) {
   const untouchedUses = (): readonly string[] => CONNECTION_USES.filter((use) => !peakUsesMib[use])
   const lengthMs = (): number => seconds * 1000 + (untouchedUses().length > 0 ? OVERTIME_MS_MAX : 0)
   try {
-    for (let passedMs = 0; passedMs < lengthMs(); ) {
+    for (let passedMs = 0; passedMs < lengthMs();) {
       await sleep(SAMPLE_MS)
       passedMs += SAMPLE_MS
       const uses = Object.entries(await usesOf(node)).map(([use, { bytes }]) => [use, Math.round(bytes / MIB)] as const)

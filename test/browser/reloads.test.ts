@@ -161,7 +161,6 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
         done(document.querySelector('.loading') === null))))`)
       return wasIdle && drawn && pending.size === 0
     })
-    // biome-ignore lint/performance/useDomNodeTextContent: the checks need the lines as the browser lays them out.
     return main().innerText()
   }
 

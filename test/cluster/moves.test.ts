@@ -313,7 +313,7 @@ test('a consumer beside a move gets each message that is not moved, and none twi
   await until('the queue is empty', async () => (await count('shared')) === 0)
   await ended(await job)
   const moved: unknown[] = []
-  for (let from = 0; ; ) {
+  for (let from = 0; ;) {
     const { value } = await cluster.ask(1, `/queues/%2F/aside/messages?count=500&from=${from}`)
     const { items, next } = value as { items: { payload: string }[]; next: number | null }
     moved.push(...items.map(({ payload }) => payload))

@@ -44,7 +44,7 @@ function take(node: LocalNode, queue: string, isEnough: (body: string) => boolea
     const channel: Channel = await connection.createChannel()
     const bodies: string[] = []
     const deadline = (): number => performance.now() + 1000
-    for (let endMs = deadline(); ; ) {
+    for (let endMs = deadline(); ;) {
       const isLastAttempt = performance.now() >= endMs
       const message = await channel.get(queue)
       if (message === false && isLastAttempt) break

@@ -51,7 +51,7 @@ export class Load {
     for (const client of this.clients) {
       const bytes = client.socket.take()
       if (bytes === undefined) continue
-      for (let at = 0; at < bytes.length; ) at = this.#dialogue.read(bytes, at, client, this.#shape.inFlight)
+      for (let at = 0; at < bytes.length;) at = this.#dialogue.read(bytes, at, client, this.#shape.inFlight)
       client.socket.send(client.unsent.splice(0))
     }
   }

@@ -268,7 +268,7 @@ export class TestClient {
     if (!sections.scan(bytes, 0, bytes.length))
       throw new Error(`the broker sent a malformed message: ${sections.error}`)
     const message = { id, handle, isSettled: isSettled === true, bare: bytes.subarray(sections.bareStart) }
-    for (const reader = new Reader().reset(bytes); reader.position < bytes.length && !reader.error; )
+    for (const reader = new Reader().reset(bytes); reader.position < bytes.length && !reader.error;)
       Object.assign(message, plainOf(reader.value()))
     this.messages.push(message)
     const body = message.data ?? message.value

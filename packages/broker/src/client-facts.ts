@@ -51,15 +51,7 @@ export interface HostName {
 }
 
 export type ConnectionState =
-  | 'starting'
-  | 'tuning'
-  | 'opening'
-  | 'running'
-  | 'flow'
-  | 'blocking'
-  | 'blocked'
-  | 'closing'
-  | 'closed'
+  'starting' | 'tuning' | 'opening' | 'running' | 'flow' | 'blocking' | 'blocked' | 'closing' | 'closed'
 
 export interface ConnectionFacts {
   /** Unique within one incarnation of this node. `Broker.closeConnection` takes it. */

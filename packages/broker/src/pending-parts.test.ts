@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ConfirmParts } from './confirm-parts.ts'
 import { PendingParts, SafeIndex } from './pending-parts.ts'

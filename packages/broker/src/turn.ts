@@ -191,7 +191,7 @@ export class Turn {
 
   /** The loop for synchronous bulk work. Repeats `step` for one slice now, and then for at most one slice per turn. */
   inSlices(step: BulkStep): void {
-    for (let left = this.sliceMessages; left > 0; ) {
+    for (let left = this.sliceMessages; left > 0;) {
       const cost = step(left)
       if (cost === undefined) return
       left -= cost

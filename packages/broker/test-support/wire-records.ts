@@ -44,7 +44,7 @@ export function batchOf(from: number, to: number, ...records: readonly WireRecor
 /** The records of a batch as its sender emits it. The bodies are views of the batch. */
 export function recordsOf(batch: Buffer): WireRecord[] {
   const records: WireRecord[] = []
-  for (let at = LANE_PREFIX_BYTES + BATCH_HEADER_BYTES; at < batch.length; ) {
+  for (let at = LANE_PREFIX_BYTES + BATCH_HEADER_BYTES; at < batch.length;) {
     const start = at + RECORD_HEADER_BYTES
     const end = start + batch.readUInt32BE(at + 1)
     records.push({ kind: batch.readUInt8(at), body: batch.subarray(start, end) })

@@ -1,7 +1,7 @@
 /** The decoders of requests between nodes return an error or a value that its caller can use, whatever the payload is. */
 
 import type { Result } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeBatch, decodeBatchAnswer, encodeBatch } from './consensus/proposals/proposal-forwarder.ts'
 import * as membership from './protocol/membership-messages.ts'

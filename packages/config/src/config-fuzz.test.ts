@@ -1,5 +1,5 @@
 /** Whatever the files and variables hold, loading gives a configuration or a list of problems. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ADVANCED, type Given, load, MAIN } from '../test-support/config-fixture.ts'
 import { type ErlangTerm, showErlangTerm } from './erlang/erlang-terms.ts'

@@ -27,8 +27,7 @@ export type UserName = Brand<string, 'UserName'>
 export type PolicyName = Brand<string, 'PolicyName'>
 
 type NodeNameError =
-  | { readonly kind: 'invalidHead'; readonly text: string }
-  | { readonly kind: 'invalidHost'; readonly text: string }
+  { readonly kind: 'invalidHead'; readonly text: string } | { readonly kind: 'invalidHost'; readonly text: string }
 
 const NODE_NAME_HEAD = /^[A-Za-z0-9_-]{1,128}$/
 const NODE_NAME_HOST = /^[A-Za-z0-9._:-]{1,255}$/

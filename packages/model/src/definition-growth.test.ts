@@ -1,5 +1,5 @@
 import { longstr } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { bind, currentCluster, declareQueue, hare, table, toQueue, vhost } from './metadata.arbitrary.ts'
 import { Metadata } from './metadata.ts'

@@ -8,7 +8,7 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { warren } from './generated/metadata.js'
 import { Partition, settle } from './merge/partition.arbitrary.ts'

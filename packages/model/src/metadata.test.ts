@@ -1,6 +1,6 @@
 import { deserialize, serialize } from 'node:v8'
 import type { Incarnation } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { decodeProposal, encodeProposal } from './encoding/proposal-encoding.ts'
 import { warren } from './generated/metadata.js'

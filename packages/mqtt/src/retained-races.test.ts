@@ -124,7 +124,7 @@ describe.each([4, 5])('a persistent session of protocol level %i with a backlog 
       await world.cluster.pass(200)
     }
 
-    for (let acknowledged = 0; ; ) {
+    for (let acknowledged = 0; ;) {
       received.push(...(await client.all()))
       const messages = received.filter(({ cmd }) => cmd === 'publish')
       if (acknowledged === messages.length) return messages

@@ -92,7 +92,7 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
     if (!this.#succession.complete()) return true
     queue.groups?.renewReadBudget()
 
-    for (let left = budget; left > 0; ) {
+    for (let left = budget; left > 0;) {
       let end: RunEnd
       endings.beginRun()
       try {
@@ -122,7 +122,7 @@ export class Dispatcher<Request extends ConsumerRequest<CreditSource>> {
     const selective = queue.selective?.consumerCount === 0 ? undefined : queue.selective
     const { hasPagedOut } = this.#contents // Nothing is paged out during this call.
 
-    for (this.#runLength = 0; this.#runLength < max; ) {
+    for (this.#runLength = 0; this.#runLength < max;) {
       if (ready.size === 0 || rate?.isExhausted === true) return 'blocked'
       let consumer: QueueConsumer<Request> | undefined
       if (selective === undefined) {

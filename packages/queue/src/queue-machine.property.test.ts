@@ -1,5 +1,5 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { indexesOf } from '../test-support/test-queue.ts'
 import type { QueueConsumer } from './consumers/consumer-groups.ts'
@@ -69,7 +69,7 @@ class ListQueue {
     this.isReturning = false
     this.#wake(nowMs)
     this.#expire(nowMs, this.offered)
-    for (let left = budget; left > 0 && this.#deliver(); ) left -= 1
+    for (let left = budget; left > 0 && this.#deliver();) left -= 1
     const isDone = !this.canPump
     this.offered = isDone ? this.lastIndex : this.seen
     this.seen = this.lastIndex

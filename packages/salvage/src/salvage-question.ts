@@ -183,7 +183,7 @@ function* pieces(runs: Runs): Generator<Runs> {
   let piece: (readonly [number, number])[] = []
   let indexesLeft = INDEXES_MAX
   for (const [first, count] of runs) {
-    for (let from = first; from < first + count; ) {
+    for (let from = first; from < first + count;) {
       const taken = Math.min(indexesLeft, first + count - from)
       piece.push([from, taken])
       from += taken

@@ -282,7 +282,7 @@ export class OpenChannel {
     const { transaction } = this.#publisher
     const { scheduler } = this.#scope
     try {
-      for (let done = 0; done < count; ) {
+      for (let done = 0; done < count;) {
         let settled = 1
         scheduler.beginStep()
         if (transaction === undefined) settled = this.#deliveries.settle(tag + done, isMultiple, outcome, count - done)

@@ -57,7 +57,7 @@ export class Scenario {
    */
   static async afterEachStep(play) {
     let steps = 0
-    for (let hasEnded = false; !hasEnded; ) {
+    for (let hasEnded = false; !hasEnded;) {
       steps += 1
       hasEnded = true
       const cutPower = async (scenario, nodes, isDone) => {

@@ -202,7 +202,7 @@ export class SteppedCluster {
 
   /** Runs everything that can happen without time passing, disks included. */
   async quiet(): Promise<void> {
-    for (let idle = 0; idle < 4; ) idle = (await this.step()) ? 0 : idle + 1
+    for (let idle = 0; idle < 4;) idle = (await this.step()) ? 0 : idle + 1
   }
 
   /** Lets everything go on by one step, so that a test can act in between. Returns false if there was nothing to do. */

@@ -81,7 +81,7 @@ export class StompClient {
   async frames(): Promise<ReceivedFrame[]> {
     await this.#cluster.quiet()
     const frames: ReceivedFrame[] = []
-    for (let input = this.transport.take(); input.length > 0; ) {
+    for (let input = this.transport.take(); input.length > 0;) {
       if (input[0] === 0x0a) {
         this.heartbeats += 1
         input = input.subarray(1)

@@ -58,7 +58,7 @@ export function chunkOf(
 export function textsOf(chunks: Buffer): string[] {
   const texts: string[] = []
   for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
-    for (const entry = new EntryCursor().open(chunks, at); entry.next(); ) {
+    for (const entry = new EntryCursor().open(chunks, at); entry.next();) {
       const text = entry.isSubBatch ? `[${entry.records}]` : chunks.toString('latin1', entry.start, entry.end)
       texts.push(entry.filterStart < 0 ? text : `${text}#${entry.filterValue()}`)
     }

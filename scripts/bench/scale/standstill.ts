@@ -32,7 +32,7 @@ function look(longestMs: Int32Array): void {
     // Raising the priority needs root.
   }
   const never = new Int32Array(new SharedArrayBuffer(4))
-  for (let atMs = performance.now(); ; ) {
+  for (let atMs = performance.now(); ;) {
     Atomics.wait(never, 0, 0, POLL_INTERVAL_MS)
     const nowMs = performance.now()
     const lostMs = Math.round(nowMs - atMs - POLL_INTERVAL_MS)

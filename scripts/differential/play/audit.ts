@@ -54,7 +54,7 @@ export async function audit(script: Script, clients: ScriptClients, note: Note):
 /** A worker stops once it has a probe, so that the next round reaches its competitor or successor. */
 async function probeWorkers(script: Script, { facts, workers, revokedAtMs }: ScriptClients, note: Note): Promise<void> {
   let waiting = workers
-  for (let before = -1; waiting.length > 0 && waiting.length !== before; ) {
+  for (let before = -1; waiting.length > 0 && waiting.length !== before;) {
     before = waiting.length
     await withChannel(1, note, async (channel) => {
       for (const { worker } of waiting) channel.publish('amq.topic', worker.key, Buffer.from(PROBE))

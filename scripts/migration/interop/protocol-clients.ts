@@ -212,7 +212,7 @@ class StompSocket {
     this.#socket = connectSocket({ host: HOST, port, noDelay: true }).setEncoding('latin1')
     this.#socket.on('data', (text: string) => {
       this.#input += text
-      for (let hasFrame = true; hasFrame; ) hasFrame = this.#readFrame()
+      for (let hasFrame = true; hasFrame;) hasFrame = this.#readFrame()
     })
   }
 

@@ -40,7 +40,7 @@ export function writeBody(
   while (storedFrame < end && bodyLeft > 0) {
     const bytes = Math.min(bodyLeft, frameBytesMax - FRAME_OVERHEAD_BYTES)
     writeFrameHead(outbox, channelNumber, bytes)
-    for (let frameLeft = bytes; frameLeft > 0; ) {
+    for (let frameLeft = bytes; frameLeft > 0;) {
       const storedEnd = storedFrame + FRAME_HEAD_BYTES + readU32(source, storedFrame + 3)
       const pieceEnd = Math.min(at + frameLeft, storedEnd)
       writePiece(outbox, source, at, pieceEnd, isStable && pieceEnd - at >= VIEW_BYTES_MIN)

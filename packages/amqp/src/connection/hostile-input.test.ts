@@ -79,7 +79,7 @@ function conversation(): Buffer {
 
 /** Sends `bytes` in chunks of random sizes. */
 async function sendInPieces(client: TestClient, bytes: Buffer, random: SeededRandom): Promise<void> {
-  for (let at = 0; at < bytes.length && !client.isClosed; ) {
+  for (let at = 0; at < bytes.length && !client.isClosed;) {
     const end = Math.min(bytes.length, at + 1 + random.below(200))
     client.bytes(bytes.subarray(at, end))
     if (random.below(4) === 0) await client.cluster.quiet()

@@ -28,7 +28,7 @@ export function readCarriedProperties(sections: Sections): CarriedProperties | u
   if (!fields.scan(buffer, 0, buffer.length) || fields.has(Basic.userId)) return undefined
   const headers: CarriedProperties['headers'][number][] = []
   const limit = fields.end(Basic.headers)
-  for (let start = fields.start(Basic.headers) + 4; start < limit; ) {
+  for (let start = fields.start(Basic.headers) + 4; start < limit;) {
     const end = entryEnd(buffer, start, limit)
     if (end < 0) return undefined
     headers.push({ name: buffer.toString('latin1', start + 1, entryTag(buffer, start)), start, end })

@@ -128,7 +128,7 @@ export class ContentToMessage {
   textHeader(source: Buffer, name: Buffer): number {
     const fields = this.#fields
     const end = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
-    for (let entry = fields.start(Basic.headers) + 4; entry < end; ) {
+    for (let entry = fields.start(Basic.headers) + 4; entry < end;) {
       const tag = entryTag(source, entry)
       const next = entryEnd(source, entry, end)
       if (next < 0) break
@@ -180,7 +180,7 @@ export class ContentToMessage {
     writeShortstrAnnotation(writer, X_ROUTING_KEY, source, start + 1 + (source[start] as number))
     let count = 4 + this.#original.writeAnnotations(source, start, end, writer)
     const headersEnd = fields.has(Basic.headers) ? fields.end(Basic.headers) : 0
-    for (let entry = fields.start(Basic.headers) + 4; entry > 0 && entry < headersEnd; ) {
+    for (let entry = fields.start(Basic.headers) + 4; entry > 0 && entry < headersEnd;) {
       const next = entryEnd(source, entry, headersEnd)
       const tag = entryTag(source, entry)
       // A header CC that is no array comes from an application property, which the bare message has.
@@ -385,7 +385,7 @@ function writeShortstrAnnotation(writer: ByteWriter, name: Buffer, source: Buffe
 function writeData(source: Buffer, firstFrame: number, bodyBytes: number, writer: ByteWriter, sink?: BodySink): void {
   Write.writeDescriptor(writer, Descriptor.DATA)
   Write.writeSize(writer, BINARY8, bodyBytes)
-  for (let frame = firstFrame, left = bodyBytes; left > 0; ) {
+  for (let frame = firstFrame, left = bodyBytes; left > 0;) {
     const bytes = readU32(source, frame + 3)
     writeBody(writer, source, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes, sink)
     frame += FRAME_OVERHEAD_BYTES + bytes

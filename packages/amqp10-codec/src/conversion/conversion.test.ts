@@ -1,5 +1,5 @@
 import { ByteWriter, copyBody, encodeContent, longstr, readContentProperties } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import rhea from 'rhea'
 import { expect, test } from 'vitest'
 import { FIELD_TABLE } from '../../../codec/src/tables/field-table.arbitrary.ts'

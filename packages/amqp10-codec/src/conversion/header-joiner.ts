@@ -84,7 +84,7 @@ export class HeaderJoiner {
     if (section < 0) return
     const source = sections.buffer
     const isAnnotations = section === sections.messageAnnotations
-    for (let key = sections.entriesOf(section); key < end; ) {
+    for (let key = sections.entriesOf(section); key < end;) {
       const value = valueEnd(source, key, end)
       const name = bytesStart(source, key)
       if (Code.isText(source[key]) && value - name <= SHORTSTR_BYTES_MAX) {

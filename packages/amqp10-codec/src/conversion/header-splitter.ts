@@ -69,7 +69,7 @@ export class HeaderSplitter {
     let annotationCount = 0
     let receivedAtMs = -1
     let hasReceivedTime = false
-    for (let entry = start; entry < end; ) {
+    for (let entry = start; entry < end;) {
       const next = entryEnd(source, entry, end)
       if (next < 0) break // A publish has checked the top level, so only damaged data ends here.
       const tag = entryTag(source, entry)

@@ -68,7 +68,7 @@ export class MessageToContent {
       this.#writeBody(source, sections.body, sections.bodyEnd, writer)
       return
     }
-    for (let section = sections.body; section < sections.bodyEnd; ) {
+    for (let section = sections.body; section < sections.bodyEnd;) {
       const value = sections.sectionValue(section)
       section = valueEnd(source, value, sections.bodyEnd)
       if (source[value] !== Code.NULL) this.#writeBody(source, bytesStart(source, value), section, writer)
@@ -160,7 +160,7 @@ export class MessageToContent {
 
   /** Appends a part of the body, so that every frame but the last is full. */
   #writeBody(source: Buffer, start: number, end: number, writer: ByteWriter): void {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.#frameLeft === 0) {
         this.#frameLeft = Math.min(this.#bodyLeft, BODY_PAYLOAD_BYTES_MAX)
         this.#bodyLeft -= this.#frameLeft

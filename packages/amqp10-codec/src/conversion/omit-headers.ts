@@ -19,7 +19,7 @@ export function omitHeaders(writer: ByteWriter, sizeAt: number, excessBytes: num
   let omitted = 0
   let names = ''
   writer.length = sizeAt + 4
-  for (let entry = writer.length; entry >= 0 && entry < tableEnd; ) {
+  for (let entry = writer.length; entry >= 0 && entry < tableEnd;) {
     const next = entryEnd(buffer, entry, tableEnd)
     if (next >= 0 && writer.length + next - entry <= limit) buffer.copyWithin(writer.reserve(next - entry), entry, next)
     else if (next >= 0) {

@@ -1,5 +1,5 @@
 import { ByteWriter, encodeContent, plainToTable } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import rhea from 'rhea'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { application, scanned } from '../../test-support/messages.ts'

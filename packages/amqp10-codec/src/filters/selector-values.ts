@@ -53,7 +53,7 @@ function indexHeaders(sections: Sections): Map<string, () => Operand> {
   const { buffer } = sections
   const index = new Map<string, () => Operand>()
   const addMap = (section: number, end: number, prefix: string): void => {
-    for (let key = section < 0 ? end : sections.entriesOf(section); key < end; ) {
+    for (let key = section < 0 ? end : sections.entriesOf(section); key < end;) {
       const value = valueEnd(buffer, key, end)
       const name = isText(buffer[key]) ? buffer.toString('latin1', bytesStart(buffer, key), value) : undefined
       if (name?.startsWith(prefix) === true && !index.has(name)) index.set(name, () => operandAt(sections, value))

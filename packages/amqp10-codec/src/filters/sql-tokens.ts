@@ -79,7 +79,7 @@ export const JMS_LEXICON: Lexicon = { rules: JMS_RULES, tokensMax: JMS_TOKENS_MA
 export function tokenize(expression: string, { rules, tokensMax }: Lexicon): Result<readonly Token[], string> {
   if (expression.length > CHARACTERS_MAX) return fail(`the expression is longer than ${CHARACTERS_MAX} characters`)
   const tokens: Token[] = []
-  for (let rest = expression.trim(); rest !== ''; ) {
+  for (let rest = expression.trim(); rest !== '';) {
     const rule = rules.find(([pattern]) => pattern.test(rest))
     const text = rule?.[0].exec(rest)?.[0]
     if (rule === undefined || text === undefined) return fail(`unexpected text: ${rest.slice(0, 20)}`)

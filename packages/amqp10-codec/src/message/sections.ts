@@ -160,7 +160,7 @@ export class Sections {
     const reader = this.#reader
     let length = 0
     for (let rank = 0; rank < RANKS; rank += 1) {
-      for (reader.reset(buffer, start, end); reader.position < end; ) {
+      for (reader.reset(buffer, start, end); reader.position < end;) {
         const at = reader.position
         const own = rankOf(reader.descriptor())
         if (own < 0) reader.fail('unknown message section')
@@ -176,7 +176,7 @@ export class Sections {
   #lookup(section: number, end: number, name: Buffer | string): number {
     if (section < 0) return -1
     const bytes = typeof name === 'string' ? Buffer.from(name) : name
-    for (let key = this.entriesOf(section); key < end; ) {
+    for (let key = this.entriesOf(section); key < end;) {
       const value = valueEnd(this.buffer, key, end)
       if (textEquals(this.buffer, key, bytes)) return value
       key = valueEnd(this.buffer, value, end)

@@ -1,5 +1,5 @@
 import { ByteWriter, contentFramesEnd, copyBody, longstr, rewriteContent } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ContentToMessage, MessageToContent, Sections, stringValue, symbolValue, writeValue } from '../index.ts'
 import { Reader } from '../values/reader.ts'

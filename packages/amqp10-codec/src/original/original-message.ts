@@ -80,7 +80,7 @@ export function replaceAnnotations(
   const payload = writer.length
   copyRange(writer, source, old, old + FIXED_BYTES)
   let count = added.length * 2
-  for (let key = old + FIXED_BYTES; key < annotationsEnd; ) {
+  for (let key = old + FIXED_BYTES; key < annotationsEnd;) {
     const value = valueEnd(source, key, annotationsEnd)
     const next = valueEnd(source, value, annotationsEnd)
     if (!isNamed(source, key, value, names) && !carriesAny(source, key, value, removed)) {
@@ -118,7 +118,7 @@ function copyProperties(
   copyRange(writer, buffer, sections.start, sections.sectionValue(applicationProperties))
   const map = beginCompound(writer)
   let count = 0
-  for (let key = sections.entriesOf(applicationProperties); key < entriesEnd; ) {
+  for (let key = sections.entriesOf(applicationProperties); key < entriesEnd;) {
     const value = valueEnd(buffer, key, entriesEnd)
     const next = valueEnd(buffer, value, entriesEnd)
     if (!isNamed(buffer, key, value, names)) {
@@ -221,7 +221,7 @@ export class OriginalMessage {
   }
 
   #copyBody(source: Buffer, bytes: number, writer: ByteWriter, sink: BodySink | undefined): void {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       if (this.#at === this.#frameEnd) {
         const frame = this.#frameEnd + 1
         this.#at = frame + FRAME_HEAD_BYTES
@@ -239,7 +239,7 @@ function copyAnnotations(sections: Sections, writer: ByteWriter): number {
   if (sections.messageAnnotations < 0) return 0
   const { buffer: source, messageAnnotationsEnd: end } = sections
   let count = 0
-  for (let key = sections.entriesOf(sections.messageAnnotations); key < end; ) {
+  for (let key = sections.entriesOf(sections.messageAnnotations); key < end;) {
     const value = valueEnd(source, key, end)
     const next = valueEnd(source, value, end)
     if (!isText(source[key]) || !isAmong(BROKER_ANNOTATIONS, source, bytesStart(source, key), value)) {

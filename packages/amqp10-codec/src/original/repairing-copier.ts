@@ -35,7 +35,7 @@ export class RepairingCopier {
   sections(start: number, end: number, writer: ByteWriter): void {
     const source = this.#reader.buffer
     let copied = start
-    for (let section = start; section < end; ) {
+    for (let section = start; section < end;) {
       const value = valueEnd(source, section + 1, end)
       section = value < 0 ? -1 : valueEnd(source, value, end)
       if (section < 0) break
@@ -67,7 +67,7 @@ export class RepairingCopier {
   #repairEntries(start: number, end: number, writer: ByteWriter): number {
     const source = this.#reader.buffer
     let count = 0
-    for (let key = start; key < end; ) {
+    for (let key = start; key < end;) {
       const value = valueEnd(source, key, end)
       const next = value < 0 ? -1 : valueEnd(source, value, end)
       if (next < 0) break
@@ -85,7 +85,7 @@ export class RepairingCopier {
   #areWellFormed(start: number, end: number): boolean {
     const reader = this.#reader
     const source = reader.buffer
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const code = source[at] as number
       reader.position = at
       at = valueEnd(source, at, end)

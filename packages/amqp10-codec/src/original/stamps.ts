@@ -79,7 +79,7 @@ export function stampEntry(source: Buffer, start: number, end: number, stamp: St
   for (const value of annotationOf(stamp)) writeValue(writer, value)
   const name = Buffer.from(stamp.annotation.name)
   let count = 2
-  for (let key = messageAnnotations < 0 ? 0 : sections.entriesOf(messageAnnotations); key < messageAnnotationsEnd; ) {
+  for (let key = messageAnnotations < 0 ? 0 : sections.entriesOf(messageAnnotations); key < messageAnnotationsEnd;) {
     const next = valueEnd(buffer, valueEnd(buffer, key, messageAnnotationsEnd), messageAnnotationsEnd)
     if (!textEquals(buffer, key, name)) {
       copyRange(writer, buffer, key, next)

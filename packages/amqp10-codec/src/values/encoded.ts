@@ -6,7 +6,7 @@ import { BINARY8, DESCRIBED, isText, WIDE, WIDTHS } from './format-codes.ts'
 export function valueEnd(buffer: Buffer, start: number, limit: number): number {
   let at = start
   // A described value is two values, so counting replaces recursion.
-  for (let pending = 1; pending > 0; ) {
+  for (let pending = 1; pending > 0;) {
     if (at >= limit) return -1
     const code = buffer[at] as number
     at += 1

@@ -1,5 +1,5 @@
 import { ByteWriter } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import rhea from 'rhea'
 import { expect, test } from 'vitest'
 import { typed } from '../../test-support/messages.ts'

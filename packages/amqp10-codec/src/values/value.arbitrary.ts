@@ -1,5 +1,5 @@
 /** Random AMQP 1.0 values for property tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Value } from './value.ts'
 
 const exact = (value: bigint) => (Number.isSafeInteger(Number(value)) ? Number(value) : value)

@@ -1,5 +1,5 @@
 /** Damaged, reordered and repeated frames must get a protocol error at worst, and leave nothing behind. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { connect, connectRaw } from '../../test-support/connect.ts'

@@ -103,7 +103,7 @@ export class IncomingMessage {
 /** Undefined unless the sections so far are in order, and the body begins with a value that has a 32-bit size. */
 function findBody(message: Buffer): BodyExtent | undefined {
   const reader = new Reader().reset(message)
-  for (let previous = Descriptor.HEADER - 1; ; ) {
+  for (let previous = Descriptor.HEADER - 1; ;) {
     const section = reader.position
     const code = reader.descriptor()
     if (reader.error !== undefined || code <= previous) return undefined

@@ -127,7 +127,7 @@ export class OutgoingTransfers implements Backpressure {
   }
 
   #appendPayload(message: IncompleteMessage, bytes: number): void {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const part = message.parts[message.part] as Buffer // The parts have `bytesLeft` more.
       const piece = part.subarray(message.offset, message.offset + left)
       if (piece.length < VIEW_BYTES_MIN || part.length < SHARED_BYTES_MIN) this.#output.append(piece)

@@ -2,7 +2,7 @@
 
 import { Reader } from '@warren/amqp10-codec'
 import { NodeMemory } from '@warren/resources'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import rheaFrames from 'rhea/lib/frames.js'
 import rheaMessage from 'rhea/lib/message.js'
 import { expect, test } from 'vitest'
@@ -136,7 +136,7 @@ test('rhea reads the transfers of a message, whose id wraps', () => {
         const message = Buffer.alloc(bytes, 'abcdefg')
         const frames = written(
           (writer) => {
-            for (let at = 0; at < bytes; )
+            for (let at = 0; at < bytes;)
               at = writer.transfer(channel, handle, id + 2 ** 32, settled, message, at, bytes)
           },
           512,
@@ -191,7 +191,7 @@ test('frames are found wherever the input is split or held', () => {
   const frameOf = (body) => Buffer.from([0, 0, 0, 12 + body.length, 3, 0, 0, 0, 9, 9, 9, 9, ...body])
   const bodies = fc.array(fc.uint8Array({ minLength: 1, maxLength: 20 }))
   fc.assert(
-    fc.property(bodies, fc.infiniteStream(fc.integer({ min: 1, max: 50 })), (sent, sizes) => {
+    fc.property(bodies, fc.iterator(fc.integer({ min: 1, max: 50 })), (sent, sizes) => {
       const found = []
       const frame = (_type, _channel, buffer, start, end) => {
         found.push(Uint8Array.from(buffer.subarray(start, end)))
@@ -203,7 +203,7 @@ test('frames are found wherever the input is split or held', () => {
         new InputBuffer(new NodeMemory().open()),
       )
       const input = Buffer.concat([Buffer.alloc(8), ...sent.map(frameOf)])
-      for (let at = 0; at < input.length; ) {
+      for (let at = 0; at < input.length;) {
         const chunk = Buffer.from(input.subarray(at, at + sizes.next().value))
         reader.receive(chunk, chunk.length)
         at += chunk.fill(0xdd).length

@@ -50,7 +50,7 @@ export class Amqp10FrameReader {
   lastHeldBody(): Buffer | undefined {
     const { buffer, start, end } = this.#pending
     let [bodyStart, bodyEnd] = [0, 0]
-    for (let at = start; end - at >= FRAME_HEADER_BYTES; ) {
+    for (let at = start; end - at >= FRAME_HEADER_BYTES;) {
       const size = readU32(buffer, at)
       const offset = (buffer[at + 4] as number) * 4 // Within the frame header.
       if (size < FRAME_HEADER_BYTES || size > end - at) break

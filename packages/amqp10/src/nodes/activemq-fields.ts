@@ -30,7 +30,7 @@ export class ActiveMqFields {
       for (const name of REPEATING_ANNOTATIONS) refuseIfSet(buffer, sections.annotation(name), name)
 
     let isScheduled = false
-    for (let key = applicationProperties < 0 ? end : sections.entriesOf(applicationProperties); key < end; ) {
+    for (let key = applicationProperties < 0 ? end : sections.entriesOf(applicationProperties); key < end;) {
       const value = valueEnd(buffer, key, end)
       const initial = FormatCode.isText(buffer[key]) ? buffer[bytesStart(buffer, key)] : undefined
       if (initial === DELAY[0]) isScheduled = true

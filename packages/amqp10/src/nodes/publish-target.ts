@@ -275,7 +275,7 @@ function checkSections(sections: Sections): void {
       throw new LinkError('invalid-field', `user-id must be a binary of at most ${USER_ID_BYTES_MAX} bytes`)
   }
   if (messageAnnotations < 0) return
-  for (let key = sections.entriesOf(messageAnnotations); key < end; ) {
+  for (let key = sections.entriesOf(messageAnnotations); key < end;) {
     const value = valueEnd(buffer, key, end)
     const name = bytesStart(buffer, key)
     if (!FormatCode.isText(buffer[key]) || value - name < 2 || buffer[name] !== 0x78 || buffer[name + 1] !== 0x2d)

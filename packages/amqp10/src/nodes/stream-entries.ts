@@ -45,7 +45,7 @@ export function writeEntry(
   writeRange(writer, FormatCode.SYMBOL8, STREAM_OFFSET, 0, STREAM_OFFSET.length)
   writeLong(writer, offset)
   let count = 2
-  for (let key = messageAnnotations < 0 ? end : sections.entriesOf(messageAnnotations); key < end; ) {
+  for (let key = messageAnnotations < 0 ? end : sections.entriesOf(messageAnnotations); key < end;) {
     const next = valueEnd(buffer, valueEnd(buffer, key, end), end)
     // A message that was republished from a stream still has its old offset.
     if (!textEquals(buffer, key, STREAM_OFFSET)) {

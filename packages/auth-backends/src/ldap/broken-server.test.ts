@@ -1,5 +1,5 @@
 import { type AddressInfo, createServer } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { BackendHarness } from '../../test-support/backend-harness.ts'
 

@@ -1,5 +1,5 @@
 /** Verifies that a token comes from one configured OAuth 2 provider: its signature and its `iss` claim. */
-import { createPublicKey, createSecretKey, type JsonWebKey, type KeyObject } from 'node:crypto'
+import { createPublicKey, createSecretKey, type KeyObject, type webcrypto } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { INLINE_KEY, type TokenProvider } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
@@ -99,7 +99,7 @@ function readKey(id: string, source: string): KeyObject {
     const text = isInline ? source : readFileSync(source, 'utf8')
     if (!text.trimStart().startsWith('{')) return createPublicKey(text)
     // UAA's format has a shared secret or a PEM key in `value`.
-    const key = JSON.parse(text) as JsonWebKey & { readonly value?: string }
+    const key = JSON.parse(text) as webcrypto.JsonWebKey & { readonly value?: string }
     if (key.kty === 'oct') return secretKey(Buffer.from(key.k ?? '', 'base64url'))
     if (key.kty === 'MAC') return secretKey(Buffer.from(key.value ?? ''))
     return key.value === undefined ? createPublicKey({ key, format: 'jwk' }) : createPublicKey(key.value)

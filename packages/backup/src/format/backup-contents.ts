@@ -101,7 +101,7 @@ class ContentList {
 
 function messagesInEntries(data: Buffer): number {
   let messages = 0
-  for (let at = 0; at + ENTRY_FIXED_BYTES <= data.length; ) {
+  for (let at = 0; at + ENTRY_FIXED_BYTES <= data.length;) {
     const recordBytes = data.readUInt32BE(at)
     if (recordBytes > 0) messages += 1
     at += ENTRY_FIXED_BYTES + recordBytes + data.readUInt32BE(at + 4)

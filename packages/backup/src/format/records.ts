@@ -142,7 +142,7 @@ export class RecordReader {
   /** Allocates only for bytes that have arrived, whatever length a record claims. */
   async #take(count: number): Promise<Buffer> {
     const parts: Buffer[] = []
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const piece = this.#rest.length > 0 ? this.#rest : await this.#source()
       if (piece === undefined) throw new BackupError(`the backup ends in record ${this.#number}`)
       parts.push(piece.subarray(0, left))

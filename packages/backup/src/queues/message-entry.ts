@@ -84,7 +84,7 @@ export function writeEntry(
 export function readEntries(bytes: Buffer): readonly MessageEntry[] | undefined {
   const entries: MessageEntry[] = []
   const scan = new PropertyScan()
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const start = at + FIXED_BYTES
     if (start > bytes.length) return undefined
     const recordEnd = start + readU32(bytes, at)

@@ -110,7 +110,7 @@ export class StreamRestore {
     let skipped = chunks.reduce((sum, chunk) => sum + chunkRecords(chunk), 0)
     for (const chunk of missing) {
       skipped -= chunkRecords(chunk)
-      for (const entry = new EntryCursor().open(chunk); entry.next(); ) this.#builder.copyEntry(entry)
+      for (const entry = new EntryCursor().open(chunk); entry.next();) this.#builder.copyEntry(entry)
       this.#track(`${chunkEndOffset(chunk)} ${isMoved ? 'moved' : 'same'}`)
       // The next offset can be above the log's end after a promotion.
       const offset = isMoved ? nextOffsetOf(leader.log) : chunkFirstOffset(chunk)

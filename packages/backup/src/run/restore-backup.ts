@@ -122,7 +122,7 @@ async function restore(cluster: ClusterAccess, options: RestoreOptions): Promise
 async function readOutline(reader: RecordReader) {
   const queues: Omit<BackedUpQueue, 'restoreId'>[] = []
   const documents: Buffer[] = []
-  for (let bytes = 0; bytes <= OUTLINE_BYTES_MAX; ) {
+  for (let bytes = 0; bytes <= OUTLINE_BYTES_MAX;) {
     const next = await reader.next()
     const { head, data } = next
     if (head.kind === 'queue' && documents.length === 0) {

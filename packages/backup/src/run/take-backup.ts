@@ -150,7 +150,7 @@ class BackupWriter {
     const { uid, leader, name } = queue
     const received = isTransactionQueue(name) ? snapshot.received : {}
     let missing = count
-    for (let after: number | undefined = 0; after !== undefined; ) {
+    for (let after: number | undefined = 0; after !== undefined;) {
       const question = { backup: snapshot.id, uid, after, received }
       const { value, data } = await cluster.persist(async () => {
         const answer = await cluster.service.ask(leader, 'read', question)
@@ -200,7 +200,7 @@ class BackupWriter {
     from: number,
     { state, endIndex }: SealedStream,
   ): Promise<number> {
-    for (let offset = from; offset < state.endOffset; ) {
+    for (let offset = from; offset < state.endOffset;) {
       const page = await this.#cluster.askLeader(stream, 'readStream', { uid: stream.uid, offset, endIndex })
       if (page === undefined) this.#warnings.push(`${queueLabel(stream)} was deleted during the backup`)
       if (page === undefined || page.data.length === 0) break

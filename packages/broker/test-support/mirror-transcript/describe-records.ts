@@ -9,7 +9,7 @@ import * as resend from '../../src/queues/records/wire/resend-codec.ts'
 /** Greetings, notes and the records of remote consumers are omitted. */
 export function describeRecords(batch: Buffer): readonly string[] {
   const lines: string[] = []
-  for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+  for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
     const start = at + RECORD_HEADER_BYTES
     const end = start + readU32(batch, at + 1)
     const record = batch.subarray(start, end)

@@ -55,7 +55,7 @@ function decodeLostDefinitions(bytes: Uint8Array): Result<LostDefinitions, strin
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const definitions: MergeDefinition[] = []
   let origin: MergeOrigin | undefined
-  for (let at = 0; at < buffer.length; ) {
+  for (let at = 0; at < buffer.length;) {
     const end = at + LENGTH_BYTES + (at + LENGTH_BYTES <= buffer.length ? buffer.readUInt32BE(at) : buffer.length)
     const proposal = end > buffer.length ? undefined : decodeProposal(buffer.subarray(at + LENGTH_BYTES, end))
     if (proposal?.ok !== true || proposal.value.command.kind !== 'mergeDefinition') {

@@ -39,7 +39,7 @@ function chunkOf(messages: string[], tracking: TrackingEntry[] = [], builder = n
 
 function entriesOf(chunk: Buffer) {
   const found = []
-  for (const entry = new EntryCursor().open(chunk); entry.next(); ) {
+  for (const entry = new EntryCursor().open(chunk); entry.next();) {
     found.push([entry.offset, chunk.toString('utf8', entry.start, entry.end), entry.filterValue()])
   }
   return found

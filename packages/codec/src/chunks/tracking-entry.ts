@@ -37,7 +37,7 @@ export function writeTrackingEntry(writer: ByteWriter, { kind, name, value }: Tr
 export function readTrackingEntries(buffer: Buffer, start: number, end: number): readonly TrackingEntry[] {
   if (start === end) return NO_ENTRIES
   const entries: TrackingEntry[] = []
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const code = buffer[at] as number
     const kind = KINDS[code & ~DELETED]
     const valueAt = at + 3 + readU16(buffer, at + 1)

@@ -1,5 +1,5 @@
 import { ok } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FrameScanner } from '../frames/frame-scanner.ts'

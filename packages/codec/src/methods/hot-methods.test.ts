@@ -1,6 +1,6 @@
 /** The hand-written readers and writers of the hot path against the generated codec. */
 import { ok } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { HEARTBEAT_FRAME } from '../frames/frame.ts'

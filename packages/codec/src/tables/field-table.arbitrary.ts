@@ -1,5 +1,5 @@
 /** Random field tables for property tests. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { FieldTable, FieldValue } from './field-table.ts'
 
 const INT64 = fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FIELD_TABLE } from './field-table.arbitrary.ts'

@@ -36,7 +36,7 @@ export function hasMalformedValue(buffer: Buffer, at: number, end: number): bool
 export function repairTable(buffer: Buffer, start: number, limit: number, copy = buffer, shift = 0): void {
   const end = start + 4 + readU32(buffer, start)
   if (end > limit) return
-  for (let at = start + 4; at < end; ) {
+  for (let at = start + 4; at < end;) {
     const tag = entryTag(buffer, at)
     at = valueEnd(buffer, tag, end)
     if (at <= end && isContainer(buffer, tag) && !isWellFormed(buffer, tag, at, 1)) copy[tag + shift] = TAG_BINARY
@@ -63,7 +63,7 @@ function isContainer(buffer: Buffer, tag: number): boolean {
 function isWellFormed(buffer: Buffer, tag: number, end: number, depth: number): boolean {
   const isTable = buffer[tag] === TAG_TABLE
   if (depth === TABLE_DEPTH_MAX) return false
-  for (let at = tag + 5; at < end; ) {
+  for (let at = tag + 5; at < end;) {
     const item = isTable ? entryTag(buffer, at) : at
     at = valueEnd(buffer, item, end)
     if (at > end || (isContainer(buffer, item) && !isWellFormed(buffer, item, at, depth + 1))) return false

@@ -1,5 +1,5 @@
 /** The encrypted values were made by RabbitMQ 4.2.5, with the passphrase `phrase`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { advanced, config, type Given, problems } from '../../test-support/config-fixture.ts'
 import { parseErlangTerm } from '../erlang/erlang-terms.ts'

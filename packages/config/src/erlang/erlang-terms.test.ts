@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { type ErlangTerm, isErlangTerms, readErlangTerm, showErlangTerm, TERM_DEPTH_MAX } from './erlang-terms.ts'
 

@@ -211,7 +211,7 @@ class TermParser {
     const quotes = this.#match(TRIPLE_QUOTE)?.[1]
     if (quotes === undefined) return undefined
     const lines: string[] = []
-    for (let from = this.#at; from < this.#text.length; ) {
+    for (let from = this.#at; from < this.#text.length;) {
       const found = this.#text.indexOf('\n', from)
       const to = found < 0 ? this.#text.length : found
       const line = this.#text.slice(from, to)
@@ -230,7 +230,7 @@ class TermParser {
   #quoted(end: string, hasEscapes: boolean): string {
     const start = this.#at
     let value = ''
-    for (this.#at += 1; this.#at < this.#text.length; ) {
+    for (this.#at += 1; this.#at < this.#text.length;) {
       const character = this.#text[this.#at]
       this.#at += 1
       if (character === end) return value

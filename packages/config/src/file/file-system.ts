@@ -51,7 +51,7 @@ function readBounded(file: string): Buffer {
   const descriptor = openSync(file, 'r')
   try {
     const buffer = Buffer.allocUnsafe(FILE_BYTES_MAX + 1)
-    for (let size = 0; ; ) {
+    for (let size = 0; ;) {
       const count = readSync(descriptor, buffer, size, buffer.length - size, null)
       if (count === 0) return buffer.subarray(0, size)
       size += count

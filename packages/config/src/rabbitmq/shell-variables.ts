@@ -59,7 +59,7 @@ function readsAnotherFile(words: readonly string[]): boolean {
 function* commandsOf(text: string): Generator<{ readonly words: readonly string[][]; readonly line: number }> {
   let words: string[][] = [[]]
   let line = 1
-  for (let at = 0; at <= text.length; ) {
+  for (let at = 0; at <= text.length;) {
     TOKEN.lastIndex = at
     let token = TOKEN.exec(text)?.[0] ?? '\n'
     if (token === '#' && words.at(-1)?.length === 0) token = /^.*/.exec(text.slice(at))?.[0] ?? token

@@ -94,7 +94,7 @@ export async function* readBlocks(source: AsyncIterable<Buffer>): AsyncGenerator
   const input = new ExactReader(source)
   try {
     checkStart(await input.take(SIGNATURE.length + 1))
-    for (let checksum = 0; ; ) {
+    for (let checksum = 0; ;) {
       const { position } = input
       const header = await input.require(BLOCK_HEADER_BYTES)
       const [storedBytes, plainBytes] = [header.readUInt32BE(0), header.readUInt32BE(4)]

@@ -30,7 +30,7 @@ export async function waitForNode(
   let hasAnswered = false
   const timeout: ControlFailure = { kind: 'timeout', timeoutMs }
   let lastFailure: ControlFailure = timeout
-  for (let waitedMs = 0; waitedMs <= timeoutMs; ) {
+  for (let waitedMs = 0; waitedMs <= timeoutMs;) {
     // If the process has exited, a response would come from another node, such as the one that kept it from starting.
     if (!processes.isAlive(found.value)) return commandFailed(EXIT_UNAVAILABLE, 'Error:\nprocess_not_running')
     const started = await askStartup()

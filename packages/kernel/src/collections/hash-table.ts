@@ -69,7 +69,7 @@ export class HashTable {
 
   /** Moves the entries whose hash satisfies `isMoved` to `table`. */
   moveTo(table: HashTable, isMoved: (hash: number) => boolean): void {
-    for (let slot = 0; slot < this.#keys.length; ) {
+    for (let slot = 0; slot < this.#keys.length;) {
       const key = this.#keys[slot] as number // Within bounds.
       const hash = hashOf(key)
       if (key !== 0 && isMoved(hash)) {

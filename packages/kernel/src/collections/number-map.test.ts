@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test } from 'vitest'
 import { HashTable, hashOf } from './hash-table.ts'
 import { NumberMap } from './number-map.ts'

@@ -91,7 +91,7 @@ export class PositionTable {
 
   /** Like `set` for each message, but looks up each page only once. */
   setAll({ indexes, positions, metas }: PositionBatch): void {
-    for (let i = 0; i < indexes.length; ) {
+    for (let i = 0; i < indexes.length;) {
       const first = indexes[i] as number // i < length, as below.
       assert(first > 0, 'an index is a positive integer')
       const page = this.#page(first) ?? this.#addPage(first)

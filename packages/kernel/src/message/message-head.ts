@@ -138,7 +138,7 @@ function storedKeys(buffer: Buffer, at: number): readonly string[] {
   const keys: string[] = []
   const end = contentStartOf(buffer, at)
   const lengthBytes = isLongHead(buffer, at) ? LONG_LENGTH_BYTES : 1
-  for (let key = keysStartOf(buffer, at); key + lengthBytes <= end; ) {
+  for (let key = keysStartOf(buffer, at); key + lengthBytes <= end;) {
     const text = key + lengthBytes
     key = Math.min(end, text + buffer.readUIntBE(key, lengthBytes)) // The head may come from an edited backup.
     keys.push(buffer.toString('utf8', text, key))

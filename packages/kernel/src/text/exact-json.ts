@@ -8,13 +8,7 @@ import { isLongInteger, type JsonLimits, type JsonProblem, scanJson } from './js
 
 /** An integer is a `bigint` only if a `number` cannot hold it and it fits in 64 signed bits. */
 export type ExactJson =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly ExactJson[]
-  | { readonly [name: string]: ExactJson }
+  null | boolean | number | bigint | string | readonly ExactJson[] | { readonly [name: string]: ExactJson }
 
 /**
  * The depth is above that of any field table inside a document, so the table's own limit is the one reported. The

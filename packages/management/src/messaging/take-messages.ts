@@ -170,7 +170,7 @@ function read(tag: number, redelivered: boolean, content: Buffer, newFront?: Buf
 function bodyPartsOf(content: Buffer): readonly Buffer[] {
   const parts: Buffer[] = []
   const end = contentFramesEnd(content, content.length)
-  for (let frame = contentFrontEnd(content, 0); frame < end; ) {
+  for (let frame = contentFrontEnd(content, 0); frame < end;) {
     const bytes = readU32(content, frame + FRAME_HEAD_BYTES - 4)
     parts.push(content.subarray(frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + bytes))
     frame += bytes + FRAME_OVERHEAD_BYTES

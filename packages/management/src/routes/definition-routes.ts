@@ -91,7 +91,7 @@ function documentOf({ request, raw, restrictions }: Call): JsonObject {
 /** Works on bytes, because the file may be UTF-16. */
 function fileOf(form: Buffer, boundary: string, requiresJsonExtension: boolean): Buffer {
   const delimiter = `--${boundary}`
-  for (let start = form.indexOf(delimiter); start >= 0; ) {
+  for (let start = form.indexOf(delimiter); start >= 0;) {
     const end = form.indexOf(`\r\n${delimiter}`, start + delimiter.length)
     const part = form.subarray(start, end < 0 ? form.length : end)
     const headerEnd = part.indexOf('\r\n\r\n')

@@ -223,7 +223,7 @@ function withoutRefused(
   refusal: PolicySetting['refusal'],
 ): { readonly policy: JsonObject | undefined; readonly changes: readonly string[] } {
   const changes: string[] = []
-  for (let policy = given; ; ) {
+  for (let policy = given; ;) {
     const error = refusal(policy)
     if (error === undefined) return { policy, changes }
     const definition = definitionOf(policy)

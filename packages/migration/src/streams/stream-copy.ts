@@ -201,7 +201,7 @@ interface Scratch {
  */
 function appendChunk(target: Stream, chunk: Buffer, { writer, sections, decompress }: Scratch): boolean {
   let offset = chunkFirstOffset(chunk)
-  for (let at = CHUNK_HEADER_BYTES; at < chunk.length; ) {
+  for (let at = CHUNK_HEADER_BYTES; at < chunk.length;) {
     const end = at + entryBytes(chunk, at)
     const isBatch = isSubBatch(chunk, at)
     const plain = isBatch && end <= chunk.length ? unpackSubBatch(chunk, at, decompress) : undefined

@@ -219,7 +219,7 @@ export class StreamSource {
 
   /** Discards the frames before the next one with one of these keys. Undefined if none arrives in time. */
   async #take(keys: readonly number[], waitMs: number): Promise<Buffer | undefined> {
-    for (const deadlineMs = performance.now() + waitMs; ; ) {
+    for (const deadlineMs = performance.now() + waitMs; ;) {
       for (let frame = this.#frames.shift(); frame !== undefined; frame = this.#frames.shift()) {
         this.#waitingBytes -= frame.length
         if (keys.includes(readU16(frame, 0))) return frame

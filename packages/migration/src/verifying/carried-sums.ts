@@ -62,7 +62,7 @@ const SECOND_READING_MS = 3_000
 export async function carriedSums(place: Place, record: MigrationRecord): Promise<CarriedSums> {
   let { answers } = await runOnAllNodes(place, carriedByNode, {})
   const isInDoubt = (): boolean => answers.some(({ value }) => value.links.some((link) => link.isInDoubt))
-  for (const endMs = Date.now() + SECOND_READING_MS; isInDoubt() && Date.now() < endMs; ) {
+  for (const endMs = Date.now() + SECOND_READING_MS; isInDoubt() && Date.now() < endMs;) {
     await sleep(POLL_MS)
     answers = (await runOnAllNodes(place, carriedByNode, {})).answers
   }

@@ -83,7 +83,7 @@ async function walk(
 ): Promise<boolean> {
   const slices = new TimedSlices()
   let scanned = 0
-  for (let from = start; ; ) {
+  for (let from = start; ;) {
     const indexes = peek.near(from, false, INDEXES_AT_ONCE)
     for (const index of indexes) {
       if (scanned === max || (await peekMessage(peek, index, isNext)) === false) return false

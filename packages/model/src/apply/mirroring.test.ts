@@ -1,5 +1,5 @@
 import type { Epoch, Incarnation, NodeId, QueueUid } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import {

@@ -1,5 +1,5 @@
 import type { NodeId } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { clusterAfter, wren } from '../builders.arbitrary.ts'
 import {

@@ -1,6 +1,6 @@
 import type { FieldTable } from '@warren/codec'
 import type { PolicyName, VhostName } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { queueSettings } from '../arguments/queue-settings.ts'
 import { domainErrorText } from '../domain-error-text.ts'

@@ -1,5 +1,5 @@
 import type { Incarnation, Lineage, NodeId, QueueUid } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { addMember, hare, mirroredCluster, mole, nodeDown, nodeUp, type Replica, vole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { startLineage } from '../builders.arbitrary.ts'
 import { clusterOf, hare, mole, nodeDown, nodeUp, type Replica } from '../metadata.arbitrary.ts'

@@ -1,6 +1,6 @@
 /** Policy commands for tests. The random ones use few names, so that they often collide. */
 import type { PolicyName, VhostName } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Command, SetOperatorPolicy, SetPolicy } from '../schema/command.ts'
 
 export function setPolicy(

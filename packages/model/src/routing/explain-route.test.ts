@@ -1,5 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { clusterAfter, DELAYED, exchangeWith, TRANSACTIONAL } from '../builders.arbitrary.ts'
 import {

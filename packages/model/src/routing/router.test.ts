@@ -1,6 +1,6 @@
 import { areCollected } from '@warren/fakes/heap'
 import type { VhostName } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   bootstrapped,

@@ -12,7 +12,7 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { addMember, hare, mole, nodeDown, nodeUp, setDraining, table, vole } from '../metadata.arbitrary.ts'
 import { policyCommand } from '../policies/policy.arbitrary.ts'
 import type { Command } from './command.ts'

@@ -1,6 +1,6 @@
 import { longstr } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import {
   addMember,

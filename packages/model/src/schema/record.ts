@@ -383,8 +383,7 @@ export interface ParameterRecord {
 
 /** The destination of a binding. Queues and exchanges have separate namespaces. */
 export type BindingDestination =
-  | { readonly kind: 'queue'; readonly name: QueueName }
-  | { readonly kind: 'exchange'; readonly name: ExchangeName }
+  { readonly kind: 'queue'; readonly name: QueueName } | { readonly kind: 'exchange'; readonly name: ExchangeName }
 
 /** A binding is deleted with either of its ends, so it needs no durability flag. */
 export interface BindingRecord {

@@ -1,5 +1,5 @@
 /** Random histories of two sites, in which nodes fail and are removed, and the primary site changes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   addStandby,

@@ -1,6 +1,6 @@
 import { longstr } from '@warren/codec'
 import type { NodeId, PolicyName } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { queueSettings } from '../arguments/queue-settings.ts'
 import { hare, mirroredCluster, mole, nodeDown, nodeUp, table, vhost, vole } from '../metadata.arbitrary.ts'

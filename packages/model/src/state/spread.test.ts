@@ -1,5 +1,5 @@
 import { plainToTable } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {

@@ -1,5 +1,5 @@
 import { type FieldTable, type PlainValue, plainToTable } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { domainErrorText } from '../domain-error-text.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'

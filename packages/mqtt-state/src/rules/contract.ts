@@ -57,10 +57,7 @@ export type UnsubscribeOutcome = 'removed' | 'notSubscribed' | 'failed'
  * `overQuota` is a rejection at a storage or memory limit, and `limit` is the text that names it.
  */
 export type PublishOutcome =
-  | 'accepted'
-  | 'unroutable'
-  | 'rejected'
-  | { readonly kind: 'overQuota'; readonly limit: string }
+  'accepted' | 'unroutable' | 'rejected' | { readonly kind: 'overQuota'; readonly limit: string }
 
 /** The reason for which the node refuses or ends a connection. */
 export type MqttEnd =

@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer'
 import { NodeMemory } from '@warren/resources'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import mqttPacket from 'mqtt-packet'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'

@@ -48,7 +48,7 @@ export async function unpackFiles(packed: string): Promise<Result<readonly Defin
 }
 
 function* linesOf(bytes: Buffer): Iterable<string> {
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const lineBreak = bytes.indexOf('\n', start)
     const end = lineBreak < 0 ? bytes.length : lineBreak
     yield bytes.toString('utf8', start, end)

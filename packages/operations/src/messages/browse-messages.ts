@@ -28,7 +28,7 @@ async function scanMessages(peek: MessagePeek, query: MessagesQuery): Promise<Me
   const items: MessageView[] = []
   let scanned = 0
   let payloads = 0
-  for (let from = await firstIndex(peek, query); ; ) {
+  for (let from = await firstIndex(peek, query); ;) {
     const indexes = peek.near(from, isBackwards, INDEXES_AT_ONCE)
     for (const index of indexes) {
       const isOver = scanned > 0 && performance.now() > endMs

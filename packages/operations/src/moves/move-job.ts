@@ -252,7 +252,7 @@ export async function* selectedIndexes(
     return
   }
   const [last = 0] = peek()?.near(lastConfirmed, true, 1) ?? []
-  for (let from = first; from <= last; ) {
+  for (let from = first; from <= last;) {
     const indexes = peek()?.near(from, false, INDEXES_AT_ONCE) ?? []
     for (const index of indexes) {
       if (index > last) return

@@ -34,9 +34,7 @@ import {
 import { forecastMove } from './move-scan.ts'
 
 type Started =
-  | { readonly refused: keyof typeof LEADER_REFUSALS }
-  | { readonly job: JobFacts }
-  | { readonly forecast: MoveForecast }
+  { readonly refused: keyof typeof LEADER_REFUSALS } | { readonly job: JobFacts } | { readonly forecast: MoveForecast }
 
 const LEADER_REFUSALS = {
   tooManyJobs: 'too many jobs are running on the leader of the queue; retry when one has ended',

@@ -29,8 +29,7 @@ type Returned<Value> = Outcome<Value> | Promise<Outcome<Value>>
 
 /** A permission on a queue or exchange, or the permission to publish to an exchange with these routing keys. */
 export type RequiredAccess =
-  | RequiredPermission
-  | { readonly kind: 'publish'; readonly name: string; readonly routingKeys: readonly string[] }
+  RequiredPermission | { readonly kind: 'publish'; readonly name: string; readonly routingKeys: readonly string[] }
 
 /**
  * The requirements for an HTTP user, who also needs access to the vhost in the path. ctl has proved that it knows the
@@ -148,8 +147,7 @@ interface LeaderAction<Schema extends z.ZodObject, Output> extends QueueSubject<
 }
 
 type QueueDeclaration<Schema extends z.ZodObject, Output> =
-  | LocalQueueAction<Schema, Output>
-  | LeaderAction<Schema, Output>
+  LocalQueueAction<Schema, Output> | LeaderAction<Schema, Output>
 export type QueueAction<Schema extends z.ZodObject, Output> = QueueDeclaration<Schema, Output> & {
   readonly input: Schema
   readonly runsOn: 'thisNode' | 'queueLeader'
@@ -159,8 +157,7 @@ export type AnyAction = Action<z.ZodObject, unknown, NodeChoice> | QueueAction<z
 
 /** An action that a route or a command can start, because the choice of its node needs no further input. */
 export type EntryAction<Schema extends z.ZodObject = z.ZodObject, Output = unknown> =
-  | Action<Schema, Output>
-  | QueueAction<Schema, Output>
+  Action<Schema, Output> | QueueAction<Schema, Output>
 
 export function isEntryAction(action: AnyAction): action is EntryAction {
   return action.runsOn === 'thisNode' || action.runsOn === 'queueLeader'

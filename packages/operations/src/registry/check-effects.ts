@@ -10,9 +10,7 @@ import { reportEffects } from './effects-report.ts'
 import { parseActionInput } from './run-action.ts'
 
 export type Intent =
-  | { readonly kind: 'run' }
-  | { readonly kind: 'dryRun' }
-  | { readonly kind: 'confirmed'; readonly confirmation: string }
+  { readonly kind: 'run' } | { readonly kind: 'dryRun' } | { readonly kind: 'confirmed'; readonly confirmation: string }
 
 export type Verdict =
   /** The action runs with `confirmed` in its context. */

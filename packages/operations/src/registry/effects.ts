@@ -5,15 +5,7 @@
  */
 
 export type ObjectKind =
-  | 'vhost'
-  | 'queue'
-  | 'exchange'
-  | 'user'
-  | 'shovel'
-  | 'upstream'
-  | 'mqtt_session'
-  | 'stream_group'
-  | 'node'
+  'vhost' | 'queue' | 'exchange' | 'user' | 'shovel' | 'upstream' | 'mqtt_session' | 'stream_group' | 'node'
 
 /** `vhost` is null for an object that is in no vhost, such as a user. */
 export type NamedObject = { readonly kind: ObjectKind; readonly vhost: string | null; readonly name: string }

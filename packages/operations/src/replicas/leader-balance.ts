@@ -83,7 +83,7 @@ export function balancingMoves<Queue extends LedQueue>(
   }
 
   for (const allowsCopy of [false, true]) {
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = false
       for (const queue of queues) if (improve(queue, allowsCopy)) hasMoved = true
     }

@@ -79,7 +79,7 @@ async function* batches(stream: Stream, from: number, end: number): AsyncGenerat
 function* records(bytes: Buffer, from: number, decompress: Decompress | undefined) {
   for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
     const timeMs = chunkTimeMs(bytes, at)
-    for (const entry = new EntryCursor().open(bytes, at); entry.next(); ) {
+    for (const entry = new EntryCursor().open(bytes, at); entry.next();) {
       if (entry.offset + entry.records <= from) continue
       const plain = entry.isSubBatch ? unpackSubBatch(bytes, entry.entryStart, decompress) : undefined
       if (plain?.ok === false) throw new Error(`the sub-batch at offset ${entry.offset} is unreadable: ${plain.error}`)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LatencyHistogram } from '../report/histogram.ts'
 import { ConfirmWindow } from './confirm-window.ts'

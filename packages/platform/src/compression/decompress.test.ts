@@ -1,6 +1,6 @@
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { unpackSubBatch } from '@warren/codec'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import lz4 from 'lz4js'
 import snappy from 'snappyjs'
 import { expect, test } from 'vitest'

@@ -22,7 +22,7 @@ export function decompressSnappy(data: Buffer, bytesMax: number): Buffer {
   const isFramed = data.subarray(0, STREAM_IDENTIFIER.length).equals(STREAM_IDENTIFIER)
   if (!isFramed) return plain.subarray(0, decodeBlock(data, plain))
   let bytes = 0
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     const end = at + 4 + data.readUIntLE(at + 1, 3)
     if (end > data.length) throw new Error('truncated frame')
     const stored = data.subarray(at + CHUNK_DATA_OFFSET, end)

@@ -99,7 +99,7 @@ class MemoryFile implements DiskFile {
 
   async read(target: Uint8Array, offset: number): Promise<number> {
     const end = Math.min(offset + target.length, this.#bytes)
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const start = at % PAGE_BYTES
       const length = Math.min(PAGE_BYTES - start, end - at)
       const page = this.#pages.get(Math.floor(at / PAGE_BYTES))
@@ -132,7 +132,7 @@ class MemoryFile implements DiskFile {
     assert(offset >= 0)
     let at = offset
     for (const buffer of buffers) {
-      for (let taken = 0; taken < buffer.length; ) {
+      for (let taken = 0; taken < buffer.length;) {
         const start = at % PAGE_BYTES
         const length = Math.min(PAGE_BYTES - start, buffer.length - taken)
         this.#page(Math.floor(at / PAGE_BYTES)).set(buffer.subarray(taken, taken + length), start)

@@ -299,7 +299,7 @@ class NodeDiskFile implements DiskFile {
   async #fillWithZeroes(from: number, bytes: number): Promise<void> {
     let zeroes = Buffer.alloc(Math.min(ZERO_BYTES, bytes))
     const hurriesAtMs = performance.now() + ZERO_HURRY_MS
-    for (let at = from; at < bytes; ) {
+    for (let at = from; at < bytes;) {
       if (zeroes.length === ZERO_BYTES && performance.now() > hurriesAtMs) zeroes = Buffer.alloc(ZERO_HURRY_BYTES)
       const startedMs = performance.now()
       const { bytesWritten } = await this.#writing.write(zeroes, 0, Math.min(zeroes.length, bytes - at), at)

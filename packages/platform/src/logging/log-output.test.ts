@@ -90,7 +90,7 @@ class PipeReader {
   more(): string {
     const piece = Buffer.alloc(65_536)
     try {
-      for (let bytes = 1; bytes > 0; ) {
+      for (let bytes = 1; bytes > 0;) {
         bytes = readSync(this.#file, piece)
         this.#text += piece.toString('latin1', 0, bytes)
       }

@@ -13,7 +13,7 @@ test('a turn that takes long is seen, and how long it took', async () => {
   let longestCpuMs = 0
   while (longestMs < BUSY_MS / 2 && performance.now() - startMs < DEADLINE_MS) {
     await new Promise((wake) => setTimeout(wake, 20))
-    for (const turnMs = performance.now(); performance.now() - turnMs < BUSY_MS; );
+    for (const turnMs = performance.now(); performance.now() - turnMs < BUSY_MS;);
     await new Promise((wake) => setTimeout(wake, 20))
     const { maxMsBySecond, maxCpuMsBySecond } = monitor.read()
     longestMs = Math.max(longestMs, ...maxMsBySecond)
@@ -30,7 +30,7 @@ test('what the callback of a file does is part of it', async () => {
   await new Promise((wake) => setTimeout(wake, 20))
   await new Promise<void>((resolve) => {
     stat('.', () => {
-      for (const turnMs = performance.now(); performance.now() - turnMs < BUSY_MS; );
+      for (const turnMs = performance.now(); performance.now() - turnMs < BUSY_MS;);
       resolve()
     })
   })

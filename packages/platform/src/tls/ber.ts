@@ -26,7 +26,7 @@ export function contentRange(bytes: Buffer, at: number): { readonly start: numbe
 /** Throws MalformedError unless `bytes` consists of whole elements. */
 export function elementsOf(bytes: Buffer): readonly Element[] {
   const elements: Element[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const range = contentRange(bytes, at)
     if (range === undefined || range.end > bytes.length) throw new MalformedBerError('an element is truncated')
     elements.push({ tag: bytes.readUInt8(at), content: bytes.subarray(range.start, range.end) })

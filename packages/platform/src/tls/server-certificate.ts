@@ -96,7 +96,7 @@ function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509
 function chainOf(own: X509Certificate, known: readonly X509Certificate[]): readonly X509Certificate[] {
   const chain = [own]
   const rest = new Set(known.filter((certificate) => !isSelfIssued(certificate)))
-  for (let last: X509Certificate | undefined = own; last !== undefined; ) {
+  for (let last: X509Certificate | undefined = own; last !== undefined;) {
     const current: X509Certificate = last
     rest.delete(current)
     last = [...rest].find((candidate) => current.checkIssued(candidate) && current.verify(candidate.publicKey))

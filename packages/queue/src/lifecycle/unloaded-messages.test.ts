@@ -1,5 +1,5 @@
 import type { LogIndex, Position } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { indexesOf } from '../../test-support/test-queue.ts'
 import { MessageFeed } from '../messages/message-feed.ts'

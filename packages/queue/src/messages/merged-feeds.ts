@@ -60,7 +60,7 @@ function mergeBatches(one: PositionBatch, other: PositionBatch): PositionBatch {
   if (other.indexes.length === 0) return one
   const size = one.indexes.length + other.indexes.length
   const merged = { indexes: new Float64Array(size), positions: new Float64Array(size), metas: new Uint32Array(size) }
-  for (let inOne = 0, inOther = 0; inOne + inOther < size; ) {
+  for (let inOne = 0, inOther = 0; inOne + inOther < size;) {
     const to = inOne + inOther
     const isOne =
       inOther === other.indexes.length ||

@@ -15,7 +15,7 @@ export class IndexRuns {
   static of(sorted: ArrayLike<number>): IndexRuns {
     const firsts: number[] = []
     const counts: number[] = []
-    for (let from = 0; from < sorted.length; ) {
+    for (let from = 0; from < sorted.length;) {
       const end = endOfRun(sorted, from)
       firsts.push(sorted[from] as number) // from < length.
       counts.push(end - from)
@@ -59,7 +59,7 @@ export class IndexRuns {
   /** Returns the union with a set that has no index in common with this one. O(runs of both). */
   with(other: IndexRuns): IndexRuns {
     return IndexRuns.gather((take) => {
-      for (let own = 0, others = 0; own < this.size || others < other.size; ) {
+      for (let own = 0, others = 0; own < this.size || others < other.size;) {
         const isOwn =
           (this.firsts[own] ?? Number.POSITIVE_INFINITY) < (other.firsts[others] ?? Number.POSITIVE_INFINITY)
         const { firsts, counts } = isOwn ? this : other

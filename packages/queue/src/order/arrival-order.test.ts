@@ -91,7 +91,7 @@ test('of many with times of their own those go that are due, and the others keep
   for (let nowMs = 0; nowMs <= 500; nowMs += 100) {
     expect(ready.nextDeadlineMs).toBeGreaterThan(nowMs - 100)
     const due = new MessageRing()
-    for (let isFull = true; isFull; ) {
+    for (let isFull = true; isFull;) {
       ready.moveDue(nowMs, 20_000, due)
       isFull = due.isFull
       for (; due.size > 0; due.take()) gone.add(due.firstIndex)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { range } from '../../test-support/test-queue.ts'
 import { GroupLines, type Holder } from './group-lines.ts'

@@ -295,7 +295,7 @@ export class GroupLines {
   /** Removes all ended messages from the line. O(line). */
   #tidy(group: Group): void {
     let before = group.first
-    for (let at = this.#behind(before); at !== 0; ) {
+    for (let at = this.#behind(before); at !== 0;) {
       this.#links.find(at)
       const isGone = (this.#links.takenMeta & GONE) !== 0
       const behind = this.#links.takenPosition

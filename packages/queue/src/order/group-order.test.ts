@@ -1,5 +1,5 @@
 import { type LogIndex, NO_TTL, type Position } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueConsumer } from '../consumers/consumer-groups.ts'
 import { NO_RULES, type QueueRules } from '../lifecycle/queue-rules.ts'

@@ -210,7 +210,7 @@ export class GroupOrder extends ArrivalOrder {
   creditAvailable(consumer: Holder): void {
     const setAside = this.#setAside.get(consumer)
     if (setAside === undefined) return
-    for (let left = Math.max(1, consumer.sink.availableCredit?.() ?? setAside.size); left > 0 && setAside.size > 0; ) {
+    for (let left = Math.max(1, consumer.sink.availableCredit?.() ?? setAside.size); left > 0 && setAside.size > 0;) {
       const group = this.#lines.ledBy(setAside.pop())
       if (group === undefined || this.#consumerOf(group) !== consumer || !group.isOpen) continue
       this.#lines.open(group)

@@ -1,5 +1,5 @@
 /** The contract of `ReadyOrder`, checked against a plain list of messages. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { range } from '../../test-support/test-queue.ts'
 import { MESSAGE_LOGGED, messageMeta, metaBytes } from '../messages/message-meta.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { STICKY_MAX } from '../order/group-order.ts'
 import { NORMAL_PRIORITY_MAX } from '../order/quorum-order.ts'

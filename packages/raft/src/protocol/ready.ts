@@ -49,9 +49,7 @@ type NotLeader = { readonly kind: 'notLeader'; readonly leader: PeerId | undefin
 
 /** `tooManyPending` and `transferring` are temporary, and the proposal can be retried. */
 export type ProposeError =
-  | NotLeader
-  | { readonly kind: 'tooManyPending' }
-  | { readonly kind: 'transferring'; readonly to: PeerId }
+  NotLeader | { readonly kind: 'tooManyPending' } | { readonly kind: 'transferring'; readonly to: PeerId }
 
 export type ConfigurationError =
   | ProposeError

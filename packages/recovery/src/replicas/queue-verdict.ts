@@ -48,8 +48,7 @@ export interface QueueLogs {
 
 /** `compare`: the caller must ask these replicas for their logs, and then call the function again with the answers. */
 type QueueVerdict =
-  | Verdict
-  | { readonly kind: 'compare'; readonly replicas: readonly NodeId[]; readonly command?: never }
+  Verdict | { readonly kind: 'compare'; readonly replicas: readonly NodeId[]; readonly command?: never }
 
 export type QueueDecision = (view: ClusterView, queue: QueueRecord, logs?: QueueLogs) => QueueVerdict
 

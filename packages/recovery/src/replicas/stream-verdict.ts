@@ -75,8 +75,7 @@ interface Answer extends StreamLogAnswer {
 
 /** A promoted replica never follows, and needs a command to begin a restore. */
 type StreamVerdict =
-  | Extract<Verdict, { kind: 'lead' | 'yield' | 'wait' }>
-  | Required<Extract<Verdict, { kind: 'restore' }>>
+  Extract<Verdict, { kind: 'lead' | 'yield' | 'wait' }> | Required<Extract<Verdict, { kind: 'restore' }>>
 
 export function decideStream(evidence: StreamEvidence): StreamVerdict {
   const { metadata, record, self, earlierRestores } = evidence

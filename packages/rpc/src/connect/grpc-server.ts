@@ -33,7 +33,7 @@ export class GrpcServer {
     this.#http2.on('sessionError', () => {
       // The session's streams are closed, which notifies their listeners.
     })
-    this.#http2.on('stream', (stream, headers) => this.#opened(stream, headers))
+    this.#http2.on('stream', (stream, headers) => this.#opened(stream as ServerHttp2Stream, headers))
   }
 
   /** Takes over a connection that has not been read from, or whose bytes were put back. */

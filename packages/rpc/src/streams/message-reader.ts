@@ -13,8 +13,7 @@ const SHARED_BYTES_MIN = 4 * 1024
 const SHARED_BYTES_MAX = 256 * 1024
 
 export type FramingError =
-  | { readonly kind: 'tooLarge'; readonly text: string }
-  | { readonly kind: 'compressed'; readonly text: string }
+  { readonly kind: 'tooLarge'; readonly text: string } | { readonly kind: 'compressed'; readonly text: string }
 
 export function writePrefix(into: Buffer, messageBytes: number): void {
   into[0] = 0

@@ -1,7 +1,7 @@
 /** Whatever bytes arrive on a lane or a control stream, the decoders return an error or a value. */
 import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import type { Lineage } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { decodeBatch, encodeBatch } from '../lanes/batch-message.ts'

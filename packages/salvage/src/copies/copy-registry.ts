@@ -357,7 +357,7 @@ export class CopyRegistry {
   /** Undefined if the node does not answer. */
   async #copiesOn(node: NodeId, filter: CopyFilter): Promise<readonly SavedCopy[] | undefined> {
     const pages: (readonly SavedCopy[])[] = []
-    for (let after = ''; ; ) {
+    for (let after = ''; ;) {
       const answer = await this.#ask(node, { ...filter, kind: 'copies', after })
       if (answer === undefined || answer.lineage !== this.#lineage) return undefined
       pages.push(answer.copies)

@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { ByteWriter, encodeContent } from '@warren/codec'
 import { MemoryDisk } from '@warren/fakes'
 import { MessageRef, NO_TTL } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   DamagedSalvageFileError,
@@ -40,7 +40,7 @@ async function readAll(disk: MemoryDisk, from = 0, format: SalvageFileFormat = 2
   const file = await disk.open(FILE, 'existing')
   const reader = new SalvageFileReader(file, crc32, from, await file.size(), format)
   const messages: Written[] = []
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     const kept = await reader.read(offset)
     if (kept === undefined) return messages
     const { source, contentStart, contentEnd, isPersistent } = kept.message

@@ -47,10 +47,7 @@ export interface Running<App, Control> {
 }
 
 type AppLife<App, Control> =
-  | { readonly kind: 'stopped' }
-  | { readonly kind: 'stopping' }
-  | Booting
-  | Running<App, Control>
+  { readonly kind: 'stopped' } | { readonly kind: 'stopping' } | Booting | Running<App, Control>
 
 export type StartOptions = Pick<
   CoreOptions,

@@ -102,7 +102,7 @@ function readTls(extensions: Buffer): TransportFacts['proxiedTls'] {
 
 /** Each extension has a type, a length and a value. One that is cut off is ignored. */
 function findExtension(extensions: Buffer, type: number): Buffer | undefined {
-  for (let at = 0; at + EXTENSION_HEAD_BYTES <= extensions.length; ) {
+  for (let at = 0; at + EXTENSION_HEAD_BYTES <= extensions.length;) {
     const end = at + EXTENSION_HEAD_BYTES + extensions.readUInt16BE(at + 1)
     if (end > extensions.length) break
     if (extensions[at] === type) return extensions.subarray(at + EXTENSION_HEAD_BYTES, end)

@@ -454,7 +454,7 @@ export class NodeRuntime implements NodeControl {
     const { log, onEnd } = this.#options
     const { signal } = state.stopAsked
     try {
-      for (let pending: PendingDefinitions | undefined = first; pending !== undefined; ) {
+      for (let pending: PendingDefinitions | undefined = first; pending !== undefined;) {
         while (pending.isWaiting()) await sleep(FORMED_POLL_MS, undefined, { signal })
         pending = await this.#loadAndServe(state.control, signal)
       }

@@ -448,7 +448,7 @@ export class Deliveries implements ChannelDeliveries {
   }
 
   #settleUpTo(last: number, outcome: SettleOutcome): void {
-    for (let offset = 0; offset <= last; ) {
+    for (let offset = 0; offset <= last;) {
       const isHole = this.#unacked.sourceAt(offset) < 0
       offset += isHole ? 1 : this.#settleRun(offset, last - offset + 1, true, outcome)
     }

@@ -113,7 +113,7 @@ export class ChunkSource {
     if (filter === undefined) return true
     const { buffer, at } = this
     if (chunkFilterBytes(buffer, at) === 0) return filter.matchesUnfiltered
-    for (const entry = new EntryCursor().open(buffer, at); entry.next(); ) {
+    for (const entry = new EntryCursor().open(buffer, at); entry.next();) {
       const value = entry.filterValue()
       if (value === undefined ? filter.matchesUnfiltered : filter.values.has(value)) return true
     }

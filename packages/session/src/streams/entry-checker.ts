@@ -89,7 +89,7 @@ export class EntryChecker {
     const plain = unpackSubBatch(source, at, decompress)
     if (!plain.ok) return { isTooLarge: false, text: `invalid sub-batch: ${plain.error}` }
     this.#batchBytes += plain.value.length
-    for (let next = 0; next < plain.value.length; ) {
+    for (let next = 0; next < plain.value.length;) {
       const start = next + SIMPLE_ENTRY_HEADER_BYTES
       next = start + readU32(plain.value, next)
       const problem = this.#checkMessage(plain.value, start, next)

@@ -177,7 +177,7 @@ function writeAnnotations(writer: ByteWriter, message: Sections, added: readonly
   writeDescriptor(writer, Descriptor.MESSAGE_ANNOTATIONS)
   const map = beginCompound(writer)
   let count = added.length * 2
-  for (let key = section < 0 ? end : message.entriesOf(section); key < end; ) {
+  for (let key = section < 0 ? end : message.entriesOf(section); key < end;) {
     const next = valueEnd(buffer, valueEnd(buffer, key, end), end)
     if (!isAmong(buffer, key, replaced)) {
       copyRange(writer, buffer, key, next)

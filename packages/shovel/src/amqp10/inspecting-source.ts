@@ -389,7 +389,7 @@ function hasBody(sections: Sections, frames: Buffer, start: number, end: number)
   const value = sections.sectionValue(sections.body)
   const dataEnd = bytesEnd(sections.buffer, value)
   let at = bytesStart(sections.buffer, value)
-  for (let frame = start; frame < end; ) {
+  for (let frame = start; frame < end;) {
     const size = readU32(frames, frame + 3)
     const payload = frame + FRAME_HEAD_BYTES
     if (at + size > dataEnd || frames.compare(sections.buffer, at, at + size, payload, payload + size) !== 0)

@@ -156,7 +156,7 @@ function copyBody(writer: ByteWriter, frameBytesMax: number, source: Buffer, sta
     copyFrames(writer, source, start, end)
     return
   }
-  for (let frame = start; frame < end; ) {
+  for (let frame = start; frame < end;) {
     const next = frame + FRAME_OVERHEAD_BYTES + readU32(source, frame + 3)
     const payload = source.subarray(frame + FRAME_HEAD_BYTES, next - 1)
     encodeBodyFrames(payload, CARRYING, frameBytesMax - FRAME_OVERHEAD_BYTES, writer)

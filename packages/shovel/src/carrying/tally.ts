@@ -67,7 +67,7 @@ export function fingerprint(
 ): { readonly bytes: number; readonly hash: number } {
   let hash = FNV_START
   let bytes = 0
-  for (let frame = start; frame < end; ) {
+  for (let frame = start; frame < end;) {
     const size = readU32(source, frame + 3)
     const payload = frame + FRAME_HEAD_BYTES
     const hashed = Math.min(size, Math.max(0, HASHED_BYTES_MAX - bytes))

@@ -65,7 +65,7 @@ export class Amqp10Peer {
   }
 
   #read(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const isHeader = bytes.toString('latin1', at, at + 4) === 'AMQP'
       const frame = bytes.subarray(at, at + (isHeader ? HEADER_BYTES : Math.max(HEADER_BYTES, bytes.readUInt32BE(at))))
       if (isHeader) this.socket.later(() => this.#greet(frame))

@@ -138,7 +138,7 @@ export class BasicPeer {
       return
     }
 
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const size = bytes.readUInt32BE(at + 3)
       const frame = {
         type: bytes.readUInt8(at),

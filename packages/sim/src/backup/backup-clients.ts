@@ -115,7 +115,7 @@ export async function readContents(
     },
     closed: (reason) => isDone || world.fail(`the queues cannot be read: ${reason}`),
   })
-  for (let before = -1; before < count; ) {
+  for (let before = -1; before < count;) {
     before = count
     await cluster.pass(READ_PAUSE_MS)
   }

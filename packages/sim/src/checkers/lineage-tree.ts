@@ -76,7 +76,7 @@ export class LineageTree {
 
   /** The lineage in which the entry at `index` of `lineage`'s logs was made. */
   makerOf(lineage: Lineage, index: number): Lineage {
-    for (let at = lineage; ; ) {
+    for (let at = lineage; ;) {
       const fork = this.#forks.get(at)
       if (fork === undefined || index >= fork.index) return at
       at = fork.parent

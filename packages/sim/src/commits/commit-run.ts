@@ -306,7 +306,7 @@ export class CommitRun {
       closed: (reason) => isRead || this.#world.fail(`the queues cannot be read: ${reason}`),
     })
     const { counts } = this.#ledger
-    for (let before = -1; before < counts.left; ) {
+    for (let before = -1; before < counts.left;) {
       before = counts.left
       await this.#cluster.pass(3 * LINGER_MS)
     }

@@ -225,7 +225,7 @@ class Run {
   #check(bytes: Buffer, nextOffset: number, table: Map<string, number>): number {
     let next = nextOffset
     for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
-      for (const entry = new EntryCursor().open(bytes, at); entry.next(); ) {
+      for (const entry = new EntryCursor().open(bytes, at); entry.next();) {
         const message = this.#messages[entry.offset]
         if (bytes.toString('latin1', entry.start, entry.end) !== message.text)
           throw new Error(`${entry.offset} differs`)
@@ -255,7 +255,7 @@ class Run {
 
   async #readAll(log: StreamLog, from, limitIndex: number, take: (bytes: Buffer) => void): Promise<void> {
     const reader = log.reader(from, () => undefined)
-    for (let isReading = true; isReading; ) {
+    for (let isReading = true; isReading;) {
       const batch = reader.read(limitIndex)
       if (batch !== undefined) take(batch.bytes)
       else {
@@ -296,7 +296,7 @@ class Run {
     const keys: string[] = []
     await this.#readAll(this.#log, { offset: 0 }, this.#log.endIndex, (bytes) => {
       for (let at = 0; at < bytes.length; at += chunkBytes(bytes, at)) {
-        for (const entry = new EntryCursor().open(bytes, at); entry.next(); )
+        for (const entry = new EntryCursor().open(bytes, at); entry.next();)
           keys.push(keyOf(entry)?.key ?? `${entry.offset}`)
       }
     })

@@ -90,7 +90,7 @@ export class SiteOperator {
 
   async #awaitLag(wantedMs: () => number): Promise<void> {
     const world = this.#world
-    for (const deadlineMs = world.nowMs + CATCH_UP_MS_MAX; this.#copiedUntilMs < wantedMs(); ) {
+    for (const deadlineMs = world.nowMs + CATCH_UP_MS_MAX; this.#copiedUntilMs < wantedMs();) {
       await this.#cluster.pass(RETRY_MS)
       if (world.nowMs < deadlineMs) continue
       const lags = this.#sites.running(this.#sites.primary).map(({ standby }) => standby?.status().lag)

@@ -53,7 +53,7 @@ export class OffsetReader {
     if (batch === undefined) return
     const chunks = batch.bytes
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
-      for (const entry = new EntryCursor().open(chunks, at); entry.next(); ) {
+      for (const entry = new EntryCursor().open(chunks, at); entry.next();) {
         const { offset } = entry
         if (offset < this.#nextOffset && offset >= this.#options.offset)
           world.fail(`SIM-STREAM-1: ${name} got offset ${offset} again`)

@@ -86,7 +86,7 @@ export class StreamHistory {
         `SIM-STREAM-2: ${this.name} continues at offset ${chunkFirstOffset(chunk)}, not ${this.messages.length}`,
       )
     }
-    for (const entry = new EntryCursor().open(chunk); entry.next(); ) {
+    for (const entry = new EntryCursor().open(chunk); entry.next();) {
       const bytes = chunk.toString('latin1', entry.start, entry.end)
       this.messages.push({ id: idIn(bytes), offset: entry.offset, bytes, timeMs: chunkTimeMs(chunk), appendedBefore })
     }

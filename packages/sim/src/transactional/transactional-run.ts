@@ -175,7 +175,7 @@ export class TransactionalRun {
       closed: (reason) => isRead || this.#world.fail(`the targets cannot be read: ${reason}`),
     })
     const { counts } = this.#ledger
-    for (let before = -1; before < counts.delivered + counts.deadLettered; ) {
+    for (let before = -1; before < counts.delivered + counts.deadLettered;) {
       before = counts.delivered + counts.deadLettered
       await this.#cluster.pass(2 * LINGER_MS)
     }

@@ -1,5 +1,5 @@
 import { NodeMemory } from '@warren/resources'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { escapeValue, StompError, type Version } from './frame.ts'

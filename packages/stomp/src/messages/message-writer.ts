@@ -72,7 +72,7 @@ export class MessageWriter {
     frames.text(head, (isLarge ? 0 : bodyBytes) + FRAME_END.length)
     const { outbox } = frames
     let frame = contentBodyOffset(source, contentHeaderOffset(source, start))
-    for (let left = bodyBytes; left > 0; ) {
+    for (let left = bodyBytes; left > 0;) {
       const bytes = readU32(source, frame + 3)
       const payload = frame + FRAME_HEAD_BYTES
       if (isLarge) outbox.appendView(source.subarray(payload, payload + bytes))

@@ -82,7 +82,7 @@ export function encodeSnapshot(snapshot: RaftSnapshot): Buffer[] {
 
 /** Throws a `RangeError` if a record is malformed. The caller has verified the checksum. */
 export function* decodeRecords(bytes: Buffer): Generator<RaftRecord> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const recordBytes = bytes.readUInt32BE(at)
     if (recordBytes < PREFIX_BYTES || at + recordBytes > bytes.length) throw new RangeError(`record at ${at}`)
     yield decodeBody(bytes.readUInt8(at + 4), bytes.subarray(at + PREFIX_BYTES, at + recordBytes))
@@ -142,7 +142,7 @@ function decodeConfiguration(
   if (end > body.length) throw new RangeError('a configuration extends beyond its record')
   if (bytes === 0) return { configuration: undefined, end }
   const peers: string[] = []
-  for (let at = start + 8; at < end; ) {
+  for (let at = start + 8; at < end;) {
     const length = body.readUInt16BE(at)
     peers.push(body.toString('utf8', at + 2, at + 2 + length))
     at += 2 + length

@@ -60,7 +60,7 @@ export async function readAll(log: StreamLog, offset = 0): Promise<(string | Str
     isReadable = false
     for (let batch = reader.read(log.endIndex); batch !== undefined; batch = reader.read(log.endIndex)) {
       for (let at = 0; at < batch.bytes.length; at += chunkBytes(batch.bytes, at)) {
-        for (const entry = new EntryCursor().open(batch.bytes, at); entry.next(); ) {
+        for (const entry = new EntryCursor().open(batch.bytes, at); entry.next();) {
           found.push(`${entry.offset} ${entry.buffer.toString('utf8', entry.start, entry.end)}`)
         }
       }

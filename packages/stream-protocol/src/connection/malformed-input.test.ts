@@ -13,7 +13,7 @@ import {
   u32,
   u64,
 } from '@warren/testkit/streams'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { entries, open, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'

@@ -1,6 +1,6 @@
 import { NodeMemory } from '@warren/resources'
 import { sized } from '@warren/testkit/streams'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { FrameSplitter } from './frame-splitter.ts'

@@ -19,7 +19,7 @@ function setUp(batches: Buffer[], position = 0, options = {}) {
   /** Steps to the end, or over `count` messages. A gap is its size in brackets. */
   const read = (count = Number.POSITIVE_INFINITY): string => {
     const seen = []
-    for (let step = '', left = count; left > 0 && step !== 'idle'; ) {
+    for (let step = '', left = count; left > 0 && step !== 'idle';) {
       step = cursor.step()
       if (cursor.gap !== 0) seen.push(`(${cursor.gap})`)
       if (step !== 'message') continue

@@ -51,7 +51,7 @@ async function readBatch(log: StreamLog, fromIndex: number, skipsDamage: boolean
   const reader = log.reader({ index: fromIndex }, () => wake())
   const parts: Buffer[] = []
   try {
-    for (let bytes = 0; bytes < BATCH_BYTES && reader.nextIndex < log.endIndex; ) {
+    for (let bytes = 0; bytes < BATCH_BYTES && reader.nextIndex < log.endIndex;) {
       const readable = new Promise<void>((resolve) => {
         wake = resolve
       })

@@ -63,7 +63,7 @@ class TailSaver {
     const { log, stream, index, cutOff } = this.#tail
     const firstIndex = Math.max(index, log.firstIndex)
 
-    for (let partIndexes = log.endIndex - firstIndex; log.endIndex > firstIndex; ) {
+    for (let partIndexes = log.endIndex - firstIndex; log.endIndex > firstIndex;) {
       const from = Math.max(firstIndex, log.endIndex - partIndexes)
       try {
         await this.#saveFrom(from)

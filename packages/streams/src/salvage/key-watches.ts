@@ -45,7 +45,7 @@ export class KeyWatches {
     if (this.#byNode.size === 0) return
     for (const [node, watch] of this.#byNode) {
       if (watch.compaction === undefined) continue
-      for (const entry = new EntryCursor().open(chunk); entry.next(); ) {
+      for (const entry = new EntryCursor().open(chunk); entry.next();) {
         const key = keyOf(entry, watch.compaction)
         if (key === undefined || watch.keys.has(key)) continue
         watch.keys.add(key)

@@ -177,7 +177,7 @@ export class NewerMessages {
       const runs = allRuns.filter(
         ([first, end]) => first < chunkEndOffset(chunks, at) && end > chunkFirstOffset(chunks, at),
       )
-      for (entry.open(chunks, at); entry.next(); ) {
+      for (entry.open(chunks, at); entry.next();) {
         // A republished value was its key's last one in its set, so it counts as if it had been that set's last message.
         const id = ids.get(entry.offset)
         const savedEnd = runs.find(([first, end]) => first <= entry.offset && entry.offset < end)?.[2]
@@ -193,7 +193,7 @@ export class NewerMessages {
 function forEachKey(chunks: Buffer, compaction: StreamCompaction, take: (key: string, offset: number) => void): void {
   const entry = new EntryCursor()
   for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
-    for (entry.open(chunks, at); entry.next(); ) {
+    for (entry.open(chunks, at); entry.next();) {
       const key = keyOf(entry, compaction)
       if (key !== undefined) take(key, entry.offset)
     }

@@ -270,7 +270,7 @@ export class StreamRepublisher {
       const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
       const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
-      for (entry.open(chunks, at); entry.next(); ) {
+      for (entry.open(chunks, at); entry.next();) {
         const { entryStart, end, filterStart, filterEnd, offset, records } = entry
         if (permitted?.has(offset) === false) continue
         const id = ids?.get(offset)

@@ -82,7 +82,7 @@ export class RawClient {
     this.#socket = socket
     this.#answersClose = options.answersClose ?? true
     socket.setNoDelay(true)
-    socket.on('data', (chunk) => this.#read(chunk))
+    socket.on('data', (chunk: Buffer) => this.#read(chunk))
     socket.on('error', () => undefined) // A reset ends in 'close' as well.
     socket.on('close', () => {
       this.isClosed = true

@@ -48,7 +48,7 @@ function grouping() {
 
 test.each([1, ALONE_MAX])('%i clients that commit without a pause never wait (GROUPED-1)', (clients) => {
   const { time, add, running, endAll } = grouping()
-  for (let name = 0; name < 3 * clients; ) {
+  for (let name = 0; name < 3 * clients;) {
     for (let left = clients; left > 0; left -= 1) add(name++)
     expect(running()).toHaveLength(clients)
     time.advance(8)

@@ -97,7 +97,7 @@ export function withUnstaged<Entry extends Content, Value>(
   const { source, contentStart, contentEnd } = entry
   return withBuffer(pool, contentEnd - contentStart, (body) => {
     let bytes = 0
-    for (let frame = contentFrontEnd(source, contentStart); frame < contentEnd; ) {
+    for (let frame = contentFrontEnd(source, contentStart); frame < contentEnd;) {
       const payloadBytes = readU32(source, frame + FRAME_HEAD_BYTES - 4)
       bytes += source.copy(body, bytes, frame + FRAME_HEAD_BYTES, frame + FRAME_HEAD_BYTES + payloadBytes)
       frame += payloadBytes + FRAME_OVERHEAD_BYTES

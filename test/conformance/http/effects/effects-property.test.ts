@@ -1,7 +1,7 @@
 // Draws the state of a vhost and an action, and compares the action's real effect with its dry run.
 import { type Broker, startBroker } from '@warren/server'
 import { connect } from 'amqplib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { connectAsync } from 'mqtt'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { dryRunClient } from './dry-run-client.ts'

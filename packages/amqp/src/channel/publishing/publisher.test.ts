@@ -460,7 +460,7 @@ test('many unfinished messages on one connection are limited together', async ()
 /** The frames in `bytes`, one by one. */
 function frames(bytes: Buffer): Buffer[] {
   const found: Buffer[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = at + 8 + bytes.readUInt32BE(at + 3)
     found.push(Buffer.from(bytes.subarray(at, end)))
     at = end

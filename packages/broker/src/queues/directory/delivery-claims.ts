@@ -186,7 +186,7 @@ export class DeliveryClaims {
     const server = connection?.server
     const pieces = piecesOf(claims, this.#claimsPerSlice)
     const takeSlice = (): boolean => {
-      for (let left = this.#claimsPerSlice; left > 0; ) {
+      for (let left = this.#claimsPerSlice; left > 0;) {
         const piece = pieces.next().value
         if (piece === undefined) return false
         const indexes = piece.indexes.filter((index) => accept(index))

@@ -1,7 +1,7 @@
 import type { Epoch, Incarnation, NodeId, NodeName, QueueUid } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
 import { balancingMoves, type LedQueue } from '@warren/operations'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { IDLE, IDS, NAMES } from '../../../test-support/fake-app.ts'
 import { declared, declareQueue, foundCluster, mirrorAll, synchronise } from '../../../test-support/fake-cluster.ts'

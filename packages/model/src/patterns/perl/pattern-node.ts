@@ -2,13 +2,7 @@
 import type { CharacterSet } from './character-set.ts'
 
 export type Assertion =
-  | 'start'
-  | 'end'
-  | 'endOrLastLineFeed'
-  | 'lineStart'
-  | 'lineEnd'
-  | 'wordBoundary'
-  | 'noWordBoundary'
+  'start' | 'end' | 'endOrLastLineFeed' | 'lineStart' | 'lineEnd' | 'wordBoundary' | 'noWordBoundary'
 
 export type PatternNode =
   | { readonly kind: 'characters'; readonly set: CharacterSet }

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { bootstrapped, exchangeName, queueName, type Replica, toQueue, vhost } from '../../metadata.arbitrary.ts'
 import type { QueueRecord } from '../../schema/record.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { addMember, hare, mole, nodeUp, Replica, table, vole } from '../../metadata.arbitrary.ts'
 import { Metadata } from '../../metadata.ts'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { nodeUnreachable, QUORUM_TYPE, queueWith } from '../../builders.arbitrary.ts'
 import { awaitsReturn } from '../../history/node-life.ts'

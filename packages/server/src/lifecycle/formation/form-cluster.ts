@@ -137,7 +137,7 @@ async function probeLists(
 ): Promise<{ readonly peers: Map<NodeName, PeerState>; readonly isListed: boolean }> {
   const peers = new Map<NodeName, PeerState>()
   let isListed = false
-  for (let names = list; names.length > 0 && peers.size < PEERS_MAX; ) {
+  for (let names = list; names.length > 0 && peers.size < PEERS_MAX;) {
     const others = names.filter((name) => withoutPort(name) !== host.self)
     isListed ||= others.length < names.length
     const probed = await probeAll(

@@ -109,7 +109,7 @@ export class QueueRecovery {
       queues += yields.size
 
       // YIELD-2. A command has no effect while the failure of the other nodes is still changing the queue.
-      for (const deadlineMs = clock.nowMs() + YIELD_MS_MAX; yields.size > 0; ) {
+      for (const deadlineMs = clock.nowMs() + YIELD_MS_MAX; yields.size > 0;) {
         const areApplied = await this.#propose(yields)
         if (!areApplied) failures += 1
         if (failures >= PROPOSAL_ATTEMPTS || clock.nowMs() > deadlineMs)

@@ -20,7 +20,7 @@ export function encryptInSlices(socket: Writable): void {
     const next: Done = (error) => {
       if (error || at === chunks.length) return done(error)
       const slice: Chunk[] = []
-      for (let room = SLICE_BYTES; room > 0 && at < chunks.length; ) {
+      for (let room = SLICE_BYTES; room > 0 && at < chunks.length;) {
         const { chunk, encoding } = chunks[at] as Chunk // at < length.
         // Only the HTTP upgrade writes strings, which are short.
         const isSplit = chunk.length > room && typeof chunk !== 'string'

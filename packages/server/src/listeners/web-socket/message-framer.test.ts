@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { PassThrough } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { generate } from 'mqtt-packet'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Receiver } from 'ws'

@@ -50,7 +50,7 @@ export class MessageFramer {
     this.#header = EMPTY
     this.#held.push(done)
     this.#socket.cork()
-    for (let at = 0; at < output.length; ) {
+    for (let at = 0; at < output.length;) {
       at = this.#missingBytes > 0 ? this.#addPart(output, at) : this.#copySmallFrames(output, at)
     }
     if (!this.isMidFrame) this.#socket.write(EMPTY, this.#takeCallbacks())

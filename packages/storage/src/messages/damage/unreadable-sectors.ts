@@ -28,7 +28,7 @@ export async function readAround(
     if (lastError !== undefined) report(gap.at, gap.bytes, lastError)
     lastError = undefined
   }
-  for (let at = 0; at < target.length; ) {
+  for (let at = 0; at < target.length;) {
     const page = target.subarray(at, at + OS_PAGE_BYTES - ((offset + at) % OS_PAGE_BYTES))
     try {
       const bytes = await file.read(page, offset + at)

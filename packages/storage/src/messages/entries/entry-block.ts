@@ -29,7 +29,7 @@ export function isEntryBlockIntact(bytes: Buffer, offset: number, blockBytes: nu
   const view = viewOf(bytes)
   const end = offset + blockBytes
   let joined = NO_ENTRIES
-  for (let at = offset + BLOCK_HEADER_BYTES; at < end; ) {
+  for (let at = offset + BLOCK_HEADER_BYTES; at < end;) {
     const entryBytes = at + ENTRY_PREFIX_BYTES <= end ? view.getUint32(at) : 0
     if (entryBytes < ENTRY_PREFIX_BYTES || at + entryBytes > end) return false
     if (!isEntryIntact(view, at, at + entryBytes, owner.seed)) return false

@@ -20,7 +20,7 @@ export class RunReader {
   /** Parts of the page that belong to no run have undefined contents. */
   async read(read: Read, evicted: EvictedPage, page: Page): Promise<void> {
     const { starts } = evicted.location
-    for (let from = 0; from < starts.length && (starts[from] as number) < evicted.used; ) {
+    for (let from = 0; from < starts.length && (starts[from] as number) < evicted.used;) {
       const to = stretchFrom(evicted, from)
       await this.#readStretch(read, evicted, page, from, to)
       from = to

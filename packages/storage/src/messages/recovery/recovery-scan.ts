@@ -121,7 +121,7 @@ export class RecoveryScan {
         continue
       }
       this.#checkSequence(blockSequenceAt(bytes, offset), offset)
-      for (let at = offset + BLOCK_HEADER_BYTES; at < offset + blockBytes; ) {
+      for (let at = offset + BLOCK_HEADER_BYTES; at < offset + blockBytes;) {
         at = this.#scanEntries(view, at, offset + blockBytes, segment.layout)
         if (this.#settles.hasWaiting) await this.#settles.finish(pause)
       }

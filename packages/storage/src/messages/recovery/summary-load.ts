@@ -31,7 +31,7 @@ export async function loadSummarized(
   const records = recordsOf(summary, locations)
   await pause()
   let liveBytes = 0
-  for (let from = 0; from < records.length; ) {
+  for (let from = 0; from < records.length;) {
     const group = groupFrom(from, view, records, pages)
     addPage(summary, view, segment, { ...part, records }, pages, group)
     liveBytes += group.bytes

@@ -119,7 +119,7 @@ export class SegmentSummary {
     const sortKeyOf = (record: number, run: number): number => view.getUint32(record) * runs.length + run
     const order = new MinHeap()
     for (const [run, record] of runs.entries()) order.push(sortKeyOf(record, run))
-    for (let filled = 0; order.size > 0; ) {
+    for (let filled = 0; order.size > 0;) {
       const run = order.pop() % runs.length
       const from = heads[run] as number // There is one head per run.
       const [end, next] = [runs[run + 1] ?? this.#used, order.peek() ?? Number.POSITIVE_INFINITY]

@@ -119,7 +119,7 @@ function forEachLiveRun(page: Page, seed: number, take: (start: number, end: num
   const { view } = page
   let start = -1
   let at = 0
-  for (let left = page.liveMessages; left > 0; ) {
+  for (let left = page.liveMessages; left > 0;) {
     const end = at + view.getUint32(at)
     if (view.getUint8(at + ENTRY_KIND) === KIND_MESSAGE && page.isLive(at)) {
       if (!page.isHuge) sealEntry(view, at, end, seed)

@@ -112,7 +112,7 @@ export async function* scan(
   const { buffers } = directory.shared
   const target = buffers.take(Math.min(readBytes, Math.max(CHUNK_HEADER_BYTES, segment.end.position - start.position)))
   try {
-    for (let at = start; at.index < segment.end.index; ) {
+    for (let at = start; at.index < segment.end.index;) {
       const run = await readRun(directory, segment, at, target)
       if (segment.isGone || run.end.index <= at.index) return
       yield run

@@ -70,7 +70,7 @@ export class CompactionSchedule {
     const { writer, directory } = core
     await writer.jobs.attempt(() => writer.roll())
     const goal = Math.min(core.commitIndex, directory.segments.at(-1)?.start.index ?? 0)
-    for (let isAdvancing = true; isAdvancing && core.settings.compaction !== undefined && !core.isPaused; ) {
+    for (let isAdvancing = true; isAdvancing && core.settings.compaction !== undefined && !core.isPaused;) {
       const { truncations } = directory
       const pass = new CompactionPass(core, core.settings.compaction, this.#cleanIndex)
       if (!(await pass.run())) return

@@ -100,7 +100,7 @@ export class CompactionPass {
   /** Returns the memory that new keys take. */
   #collectChunk(buffer: Buffer, at: number): number {
     let bytes = 0
-    for (const entry = this.#entry.open(buffer, at); entry.next(); ) {
+    for (const entry = this.#entry.open(buffer, at); entry.next();) {
       const key = entry.isSubBatch ? undefined : this.#rules.keyOf(entry)?.key
       if (key === undefined) continue
       if (!this.#latestOffsets.has(key)) bytes += KEY_OVERHEAD_BYTES + key.length
@@ -147,7 +147,7 @@ export class CompactionPass {
   /** Returns the pieces that remain of a chunk, or undefined if it stays as it is. */
   #cut(buffer: Buffer, at: number, state: StreamState, segmentEnd: number): Buffer[] | undefined {
     const removed = new Set<number>()
-    for (const entry = this.#entry.open(buffer, at); entry.next(); ) {
+    for (const entry = this.#entry.open(buffer, at); entry.next();) {
       if (this.#isObsolete(entry, buffer, at)) removed.add(entry.offset)
     }
     const tracked = chunkTracking(buffer, at)

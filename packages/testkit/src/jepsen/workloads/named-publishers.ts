@@ -46,7 +46,7 @@ export class NamedPublishers implements Workload {
       await awaitConfirms(client, marker, marker.sent + 1 - first)
       await succeed(client.subscribe(0, STREAM, 'first', CREDIT))
       const stored: string[] = []
-      for (let isAtEnd = false; !isAtEnd; ) {
+      for (let isAtEnd = false; !isAtEnd;) {
         const { offset, messages } = await nextChunk(client)
         this.history.chunkReceived(offset, stored.length)
         if (offset !== stored.length) throw new Error(`offset ${offset} follows ${stored.length} messages`)
@@ -132,7 +132,7 @@ function send(client: StreamClient, publisher: NamedPublisher, first: number, co
 }
 
 async function awaitConfirms(client: StreamClient, publisher: NamedPublisher, count: number): Promise<void> {
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     const { ids = [] } = await expectFrame(client, 'confirm')
     publisher.confirmed = Math.max(publisher.confirmed, ...ids.map(Number))
     left -= ids.length

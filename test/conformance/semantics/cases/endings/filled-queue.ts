@@ -33,7 +33,7 @@ export function publishWith(a: Actor, properties: Properties, ...bodies: readonl
 
 /** Takes all that is ready, and one time more. */
 export async function drain(a: Actor, queue = 'q'): Promise<void> {
-  for (let isEmpty = false; !isEmpty; ) {
+  for (let isEmpty = false; !isEmpty;) {
     const received = await a.call(1, get(queue, true))
     isEmpty = received?.kind !== 'method' || received.method.kind !== 'basic.get-ok'
   }

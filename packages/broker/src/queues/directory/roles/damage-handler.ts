@@ -117,7 +117,7 @@ export class DamageHandler {
     lost.sort((a, b) => a.index - b.index)
     const { clock, log, metadata, nodeId } = this.#options
     const { vhost, name } = queue.record
-    for (let from = 0; from < lost.length; ) {
+    for (let from = 0; from < lost.length;) {
       const { index: first, message } = lost[from] as Found // from < length.
       let count = 1
       while (lost[from + count]?.index === first + count) count += 1

@@ -1,7 +1,7 @@
 import { LANE_PREFIX_BYTES } from '@warren/cluster'
 import { ByteReader, ByteWriter, readU32 } from '@warren/codec'
 import { BufferPool } from '@warren/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { QueueError } from '../../../queue-operations.ts'
 import { BatchWriter } from './batch-writer.ts'
@@ -95,7 +95,7 @@ function readBatches(batches: readonly Buffer[]): { kind: number; body: Buffer }
   let whole: Buffer[] = []
   for (const batch of batches) {
     expect([batch[0], readU32(batch, 1), readU32(batch, 5)]).toEqual([PEER_PROTOCOL_VERSION, 7, 8])
-    for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+    for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
       const end = at + RECORD_HEADER_BYTES + readU32(batch, at + 1)
       const body = batch.subarray(at + RECORD_HEADER_BYTES, end)
       if (batch[at] === KIND_FRAGMENT) {

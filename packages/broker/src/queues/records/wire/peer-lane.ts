@@ -375,7 +375,7 @@ export class PeerLane {
   #read(buffer: Buffer, start: number, mayDefer: boolean): number {
     const session = this.#session
     const end = buffer.length
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (!mayDefer) this.#finishRecord()
       else if (this.#unfinished !== undefined || !this.#scheduler.mayRun(this.#work)) {
         this.#awaitTurn()

@@ -1,6 +1,6 @@
 /** Two nodes exchange every kind of record, and one record or batch is damaged in transit. `RUNS=5000` runs more cases. */
 import type { NodeId, PolicyName } from '@warren/kernel'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { consume, get, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
 import { KIND_MIRROR_SETTLE } from './mirror-codec.ts'
@@ -44,7 +44,7 @@ function overwrite(at: number, noise: Uint8Array): Damage {
 /** Rewrites each record of a batch and frames the results correctly, so that the damage reaches the record's handler. */
 function mapRecords(batch: Buffer, change: (kind: number, body: Buffer) => Buffer): Buffer {
   const parts = [batch.subarray(0, BATCH_HEADER_BYTES)]
-  for (let at = BATCH_HEADER_BYTES; at < batch.length; ) {
+  for (let at = BATCH_HEADER_BYTES; at < batch.length;) {
     const end = at + RECORD_HEADER_BYTES + batch.readUInt32BE(at + 1)
     const body = change(batch.readUInt8(at), batch.subarray(at + RECORD_HEADER_BYTES, end))
     parts.push(batch.subarray(at, at + 1), u32(body.length), body)

@@ -3,7 +3,7 @@ import { readU32, readU64 } from '@warren/codec'
 import type { Epoch, QueueUid } from '@warren/kernel'
 import { IndexRuns, type Producer, ProducerTable, SettleRanges } from '@warren/queue'
 import { BufferPool } from '@warren/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   RecordedLane,

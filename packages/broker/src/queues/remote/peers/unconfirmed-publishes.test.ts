@@ -1,6 +1,6 @@
 import { MessageRef, NO_TTL } from '@warren/kernel'
 import { BufferPool } from '@warren/storage'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import type { ConfirmParts } from '../../../confirm-parts.ts'
 import { SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'

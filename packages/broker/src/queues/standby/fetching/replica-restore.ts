@@ -153,7 +153,7 @@ export class ReplicaRestore {
 
   async #copyMessages({ source, runs, aheadMs }: ListedCopy): Promise<void> {
     const { client, hasDiskAlarm } = this.#dependencies
-    for (let wanted = runs.without(this.#replica().undamagedRuns()); wanted.size > 0; ) {
+    for (let wanted = runs.without(this.#replica().undamagedRuns()); wanted.size > 0;) {
       if (hasDiskAlarm()) throw new Error('this node has a disk alarm')
       const replica = this.#replica()
       const rest = await client.fetch(source, this.#record, wanted, (index, record) => {
