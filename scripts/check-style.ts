@@ -18,6 +18,7 @@ const TOP_LEVEL =
 const MARKS = [
   { pattern: /@ts-(?:ignore|expect-error|nocheck)/, text: 'silences the compiler' },
   { pattern: /\b(?:test|it|describe)\.(?:only|skip|todo)\(/, text: 'leaves a test out' },
+  { pattern: /(?<!await )\bfc\.assert\(/, text: 'does not await a property, whose failure would then pass' },
   { pattern: /\bcatch\s*(?:\([^)]*\)\s*)?\{\s*\}/, text: 'swallows an error' },
 ] as const
 /** Each result of a check is created in one file (decision 0050). */

@@ -14,8 +14,8 @@ function recorder(): { tracker: ConfirmParts; log: string[] } {
   return { tracker, log }
 }
 
-test('parts that wait for the log settle in its order, as far as it is durable', () => {
-  fc.assert(
+test('parts that wait for the log settle in its order, as far as it is durable', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(5)), (steps) => {
       const parts = new PendingParts()
       const { tracker, log } = recorder()
@@ -35,7 +35,7 @@ test('parts that wait for the log settle in its order, as far as it is durable',
   )
 })
 
-test('publishes settle once, in any order, and those left fail with their peer', () => {
+test('publishes settle once, in any order, and those left fail with their peer', async () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant('add' as const), count: fc.integer({ min: 1, max: 30 }) }),
     fc.record({
@@ -46,7 +46,7 @@ test('publishes settle once, in any order, and those left fail with their peer',
     }),
     fc.record({ kind: fc.constant('break' as const) }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
       const publishes = new RemotePublishes()
       const { tracker, log } = recorder()

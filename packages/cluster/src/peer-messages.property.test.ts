@@ -75,32 +75,32 @@ function withWrongType(value: unknown): fc.Arbitrary<unknown> {
   return fc.oneof(wrong, ...inside)
 }
 
-test.each(DECODERS)('a %s with a field of the wrong type is refused', (_name, decode, valid) => {
+test.each(DECODERS)('a %s with a field of the wrong type is refused', async (_name, decode, valid) => {
   for (const message of valid) {
     expect(decode(encodeJson(message))).toEqual({ ok: true, value: message })
     const refuses = (changed: unknown): void => {
       expect(shapeOf(changed)).not.toEqual(shapeOf(message))
       expect(decode(Buffer.from(JSON.stringify(changed))).ok).toBe(false)
     }
-    fc.assert(fc.property(withWrongType(message), refuses), { numRuns: 300 })
+    await fc.assert(fc.property(withWrongType(message), refuses), { numRuns: 300 })
   }
 })
 
-test.each(DECODERS)('arbitrary bytes or JSON in place of a %s never throw', (_name, decode) => {
+test.each(DECODERS)('arbitrary bytes or JSON in place of a %s never throw', async (_name, decode) => {
   const payload = fc.oneof(
     fc.uint8Array(),
     fc.json().map((text) => Buffer.from(text)),
     fc.constant(Buffer.alloc(100_000, '[')),
   )
-  fc.assert(fc.property(payload, (bytes) => typeof decode(bytes).ok === 'boolean'))
+  await fc.assert(fc.property(payload, (bytes) => typeof decode(bytes).ok === 'boolean'))
 })
 
-test('a batch of proposals is refused, or is exactly the encoding of its proposals', () => {
+test('a batch of proposals is refused, or is exactly the encoding of its proposals', async () => {
   const cut = fc.tuple(fc.array(fc.uint8Array()), fc.nat(60)).map(([parts, end]) => encodeBatch(parts).subarray(0, end))
   const check = (bytes: Uint8Array): void => {
     const proposals = decodeBatch(bytes)
     if (proposals.ok) expect(Buffer.compare(encodeBatch(proposals.value), bytes)).toBe(0)
     expect(Number.isInteger(decodeBatchAnswer(bytes))).toBe(true)
   }
-  fc.assert(fc.property(fc.oneof(fc.uint8Array(), cut), check), { numRuns: 1_000 })
+  await fc.assert(fc.property(fc.oneof(fc.uint8Array(), cut), check), { numRuns: 1_000 })
 })

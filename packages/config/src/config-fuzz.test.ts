@@ -62,24 +62,24 @@ function expectVerdict(given: Given): void {
   else expect(loaded.error).toMatchObject({ exitCode: 78, problems: expect.arrayContaining([expect.any(String)]) })
 }
 
-test('rabbitmq.conf with awkward values for real keys', () => {
-  fc.assert(
+test('rabbitmq.conf with awkward values for real keys', async () => {
+  await fc.assert(
     fc.property(fc.array(line), (lines) => expectVerdict({ files: { [MAIN]: lines.join('\n') } })),
     RUNS,
   )
 })
 
-test('advanced.config with terms of any shape for real names', () => {
-  fc.assert(
+test('advanced.config with terms of any shape for real names', async () => {
+  await fc.assert(
     fc.property(fc.array(setting), (all) => expectVerdict({ files: { [MAIN]: '', [ADVANCED]: `[${all}].` } })),
     RUNS,
   )
 })
 
-test('noise in every file and in the Erlang arguments', () => {
+test('noise in every file and in the Erlang arguments', async () => {
   const files = fc.record({ [MAIN]: noise, [ADVANCED]: noise, [VARIABLES]: noise, [PLUGINS]: noise })
   const environment = fc.record({ RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: noise })
-  fc.assert(fc.property(fc.record({ files, environment }), expectVerdict), RUNS)
+  await fc.assert(fc.property(fc.record({ files, environment }), expectVerdict), RUNS)
 })
 
 // A parser that backtracks, or takes quadratic time, needs a minute for one of these and fails by the test's timeout.

@@ -17,8 +17,8 @@ const policy = (definition) => ({
 })
 const onNodes = (count) => ({ 'ha-mode': 'nodes', 'ha-params': Array.from({ length: count }, (_, i) => `n@h${i}`) })
 
-test('the running totals equal those of a restored snapshot (DEFINITIONS-1)', () => {
-  fc.assert(
+test('the running totals equal those of a restored snapshot (DEFINITIONS-1)', async () => {
+  await fc.assert(
     fc.property(fc.array(anyCommand, { minLength: 40, maxLength: 120 }), (commands) => {
       const replica = currentCluster([hare])
       for (const command of commands) {

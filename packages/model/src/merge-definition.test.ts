@@ -378,8 +378,8 @@ function shown({ metadata }: Replica): object {
   }
 }
 
-test('a side that has done nothing since takes over all that the other has done; a side that was idle changes nothing', () => {
-  fc.assert(
+test('a side that has done nothing since takes over all that the other has done; a side that was idle changes nothing', async () => {
+  await fc.assert(
     fc.property(
       fc.array(changes, { maxLength: 15 }),
       fc.array(changes, { minLength: 5, maxLength: 40 }),

@@ -42,8 +42,8 @@ function applyAll(metadata: Metadata, commands: readonly Command[], from = 0): A
 }
 
 describe('replication', () => {
-  test('a proposal comes out of its bytes as it went in', () => {
-    fc.assert(
+  test('a proposal comes out of its bytes as it went in', async () => {
+    await fc.assert(
       fc.property(anyCommand, fc.string(), fc.maxSafeNat(), (command, proposer, sequence) => {
         const proposal: Proposal = { proposer, sequence, floor: 7, command }
         expect(decodeProposal(encodeProposal(proposal), SUPPORTED)).toEqual({ ok: true, value: proposal })
@@ -51,9 +51,9 @@ describe('replication', () => {
     )
   })
 
-  test('cut or changed bytes are an error or another proposal, never an exception', () => {
+  test('cut or changed bytes are an error or another proposal, never an exception', async () => {
     const bytes = encodeProposal(proposalOf(3, declareQueue('q')))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(255), fc.boolean(), (at, byte, isCut) => {
         const damaged = Buffer.from(isCut ? bytes.subarray(0, at) : bytes)
         if (!isCut) damaged[at] = byte
@@ -62,8 +62,8 @@ describe('replication', () => {
     )
   })
 
-  test('no command changes a record that was read before it (MODEL-4)', () => {
-    fc.assert(
+  test('no command changes a record that was read before it (MODEL-4)', async () => {
+    await fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 40 }), (commands) => {
         const metadata = new Metadata()
         for (const [i, command] of [...start, ...commands].entries()) {
@@ -86,8 +86,8 @@ describe('replication', () => {
     }
   })
 
-  test('a replica restored from a snapshot is the same, and stays the same (MODEL-1)', () => {
-    fc.assert(
+  test('a replica restored from a snapshot is the same, and stays the same (MODEL-1)', async () => {
+    await fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 60 }), fc.array(anyCommand, { maxLength: 30 }), (before, after) => {
         const original = new Metadata()
         const history = [...start, ...before]
@@ -103,8 +103,8 @@ describe('replication', () => {
     )
   })
 
-  test('evaluate foretells what changes nothing, and nothing else is without effect (MODEL-3)', () => {
-    fc.assert(
+  test('evaluate foretells what changes nothing, and nothing else is without effect (MODEL-3)', async () => {
+    await fc.assert(
       fc.property(fc.array(anyCommand, { maxLength: 40 }), (commands) => {
         const replica = new Metadata()
         applyAll(replica, start)

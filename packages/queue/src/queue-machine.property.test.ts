@@ -386,9 +386,9 @@ class Pair {
   }
 }
 
-test('the machine does what lists of objects would do, for any mix of operations and rules', () => {
+test('the machine does what lists of objects would do, for any mix of operations and rules', async () => {
   const steps = fc.array(step, { minLength: 20, maxLength: 150 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.option(fc.nat(5), { nil: undefined }), steps, (priorityMax, all) => {
       const pair = new Pair(priorityMax)
       for (const each of all) {

@@ -51,9 +51,9 @@ test('begun again, it knows what was confirmed behind a refusal, and hears no la
   expect(window.offset).toBe(30)
 })
 
-test('whatever the order of the answers, the offset is where everything before it is done', () => {
+test('whatever the order of the answers, the offset is where everything before it is done', async () => {
   const answers = fc.array(fc.boolean(), { minLength: 1, maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(answers, fc.integer(), (outcomes, salt) => {
       const window = sent(outcomes.length)
       const order = outcomes.map((_, i) => i).sort((a, b) => ((a * 7919 + salt) % 31) - ((b * 7919 + salt) % 31))

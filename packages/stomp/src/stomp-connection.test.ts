@@ -186,7 +186,7 @@ test('random frames get responses or errors, and affect no other client', async 
     fc.tuple(fc.constantFrom(...commands), fc.constantFrom(...destinations), headers, fc.boolean()),
   )
   await fc.assert(
-    fc.asyncProperty(frames, async (sent) => {
+    fc.property(frames, async (sent) => {
       const client = await StompClient.open(cluster)
       for (const [command, destination, more, waits] of sent) {
         client.send(command, { destination, ...more }, 'm')

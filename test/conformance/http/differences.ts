@@ -14,6 +14,7 @@ const OWN = new RegExp(
   `(?:^|\\.)(?:${[
     ...['rate', 'password_hash', 'version', '\\w*_version', 'idle_since', 'connected_at', 'uptime', 'os_pid', 'memory'],
     ...[
+      'client_properties\\.platform',
       'fd_used',
       'fd_total',
       'sockets_used',

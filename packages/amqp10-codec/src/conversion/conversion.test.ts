@@ -70,8 +70,8 @@ const PROPERTIES = fc.record({
   clusterId: text,
 })
 
-test('an AMQP 0-9-1 message converts to a message that rhea reads, and back without loss', () => {
-  fc.assert(
+test('an AMQP 0-9-1 message converts to a message that rhea reads, and back without loss', async () => {
+  await fc.assert(
     fc.property(PROPERTIES, fc.uint8Array({ maxLength: 300 }), (properties, body) => {
       const content = contentOf(properties, body)
       const message = messageOf(content)
@@ -222,8 +222,8 @@ test('a publisher cannot set user-id through the carried properties', () => {
   expect(parts(converted(entry)).userId).toBeUndefined()
 })
 
-test('a damaged message still converts to well-formed content', () => {
-  fc.assert(
+test('a damaged message still converts to well-formed content', async () => {
+  await fc.assert(
     fc.property(
       PROPERTIES,
       fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 }),

@@ -68,11 +68,11 @@ test.each([
   expect(parseSqlFilter(text)).toEqual({ ok: false, error })
 })
 
-test('any sequence of tokens is refused or evaluates to a boolean', () => {
+test('any sequence of tokens is refused or evaluates to a boolean', async () => {
   const words = "( ) , + - * / % = < AND OR NOT IN IS NULL LIKE amount big ratio region 0 1e999 'a%' 0x00 UTC()".split(
     ' ',
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...words), { maxLength: 7 }), (tokens) => {
       const filter = parseSqlFilter(tokens.join(' '))
       expect(filter.ok ? typeof filter.value.matches(MESSAGE, 0) : typeof filter.error).toBe(
@@ -96,9 +96,9 @@ test('SQL sees every header of an AMQP 0-9-1 message', () => {
   expect(filter.matches(scanned(message.view()), 0)).toBe(true)
 })
 
-test('LIKE agrees with a regular expression, also across word boundaries', () => {
+test('LIKE agrees with a regular expression, also across word boundaries', async () => {
   const text = (...units) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(
       text('a', '😀', '%', '_'),
       text('a', 'b', '😀'),

@@ -148,12 +148,12 @@ test.each([
   expect(parseJmsSelector(selector).error).toContain(error)
 })
 
-test('the deepest selectors are evaluated, and no text makes the parser throw', () => {
+test('the deepest selectors are evaluated, and no text makes the parser throw', async () => {
   expect(matches(`${'NOT '.repeat(998)}urgent`, MESSAGE)).toBe(true)
   const words = fc.constantFrom(
     ...`a 0 08 0x 1e 1e999f .5 9L '' " "" ( ) , - / % = <> /* */ NOT BETWEEN AND IN LIKE`.split(' '),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(words), fc.constantFrom('', ' '), (parts, gap) => {
       if (parseJmsSelector(parts.join(gap)).ok) matches(parts.join(gap), MESSAGE)
     }),

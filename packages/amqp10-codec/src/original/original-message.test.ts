@@ -35,8 +35,8 @@ function scanned(write) {
   return sections
 }
 
-test('the bare message, the footer and the annotations survive a rewrite of the content', () => {
-  fc.assert(
+test('the bare message, the footer and the annotations survive a rewrite of the content', async () => {
+  await fc.assert(
     fc.property(MESSAGE, (parts) => {
       const sent = scanned((writer) => {
         for (const value of parts.flat()) writeValue(writer, value)

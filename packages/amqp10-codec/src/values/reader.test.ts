@@ -17,8 +17,8 @@ function encode(value) {
 
 const readerOf = (hex) => new Reader().reset(Buffer.from(hex.replaceAll(' ', ''), 'hex'))
 
-test('a value keeps its type through encoding and decoding', () => {
-  fc.assert(
+test('a value keeps its type through encoding and decoding', async () => {
+  await fc.assert(
     fc.property(VALUE, (value) => {
       const bytes = encode(value)
       const reader = new Reader().reset(bytes)
@@ -29,13 +29,13 @@ test('a value keeps its type through encoding and decoding', () => {
   )
 })
 
-test('a value is unchanged after rhea has decoded it and encoded it again', () => {
+test('a value is unchanged after rhea has decoded it and encoded it again', async () => {
   // rhea rounds 64-bit integers near 2^53 and cannot write some types that it reads.
   const isHandled = (value) =>
     !JSON.stringify(value, (_key, item) => (typeof item === 'bigint' ? 'big integer' : item)).match(
       /big integer|"decimal|"char"|"timestamp"|"uuid"/,
     )
-  fc.assert(
+  await fc.assert(
     fc.property(VALUE.filter(isHandled), (value) => {
       const writer = new rhea.types.Writer()
       writer.write(new rhea.types.Reader(encode(value)).read())
@@ -45,8 +45,8 @@ test('a value is unchanged after rhea has decoded it and encoded it again', () =
   )
 })
 
-test('every truncation of a value is an error', () => {
-  fc.assert(
+test('every truncation of a value is an error', async () => {
+  await fc.assert(
     fc.property(VALUE, fc.nat(), (value, seed) => {
       const bytes = encode(value)
       const end = seed % bytes.length

@@ -42,7 +42,7 @@ function written(write, frameBytesMax = 4_096) {
   return frames.map((frame) => ({ ...rheaFrames.read_frame(frame), bytes: frame.length }))
 }
 
-test("reads rhea's transfers", () => {
+test("reads rhea's transfers", async () => {
   const fields = fc.record({
     handle: UINT,
     delivery_id: optional(UINT),
@@ -53,7 +53,7 @@ test("reads rhea's transfers", () => {
     aborted: FLAG,
     batchable: FLAG,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fields, fc.uint8Array({ minLength: 1 }), (sent, payload) => {
       const reader = readerOf('transfer', sent, Buffer.from(payload))
       expect(new Transfer().read(reader)).toMatchObject({
@@ -68,10 +68,10 @@ test("reads rhea's transfers", () => {
   )
 })
 
-test("reads rhea's dispositions", () => {
+test("reads rhea's dispositions", async () => {
   const fields = fc.record({ role: fc.boolean(), first: UINT, last: optional(UINT), settled: FLAG })
   const modified = fc.record({ delivery_failed: FLAG, undeliverable_here: FLAG })
-  fc.assert(
+  await fc.assert(
     fc.property(fields, optional(OUTCOME), modified, (sent, outcome, flags) => {
       const state = outcome && rheaMessage[outcome](flags).described()
       expect(new Disposition().read(readerOf('disposition', { ...sent, state }))).toMatchObject({
@@ -96,7 +96,7 @@ test('a field that extends beyond its delivery state is a decode error', () => {
   expect(() => new Disposition().read(reader)).toThrow('a field extends beyond its delivery state')
 })
 
-test("reads rhea's flows", () => {
+test("reads rhea's flows", async () => {
   const session = {
     next_incoming_id: optional(UINT),
     incoming_window: UINT,
@@ -109,7 +109,7 @@ test("reads rhea's flows", () => {
     link_credit: optional(UINT),
     available: optional(UINT),
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ ...session, ...link, drain: FLAG, echo: FLAG }), (sent) => {
       expect(new Flow().read(readerOf('flow', sent))).toMatchObject({
         nextIncomingId: sent.next_incoming_id ?? ABSENT,
@@ -124,8 +124,8 @@ test("reads rhea's flows", () => {
   )
 })
 
-test('rhea reads the transfers of a message, whose id wraps', () => {
-  fc.assert(
+test('rhea reads the transfers of a message, whose id wraps', async () => {
+  await fc.assert(
     fc.property(
       CHANNEL,
       UINT,
@@ -160,8 +160,8 @@ test('rhea reads the transfers of a message, whose id wraps', () => {
   )
 })
 
-test('rhea reads dispositions and flows', () => {
-  fc.assert(
+test('rhea reads dispositions and flows', async () => {
+  await fc.assert(
     fc.property(fc.array(UINT, { minLength: 7, maxLength: 7 }), fc.boolean(), OUTCOME, (numbers, flag, outcome) => {
       const [nextIncomingId, incomingWindow, nextOutgoingId, outgoingWindow, handle, deliveryCount, credit] = numbers
       const session = { nextIncomingId, incomingWindow, nextOutgoingId, outgoingWindow }
@@ -187,11 +187,11 @@ test('rhea reads dispositions and flows', () => {
   )
 })
 
-test('frames are found wherever the input is split or held', () => {
+test('frames are found wherever the input is split or held', async () => {
   const frameOf = (body) => Buffer.from([0, 0, 0, 12 + body.length, 3, 0, 0, 0, 9, 9, 9, 9, ...body])
   const bodies = fc.array(fc.uint8Array({ minLength: 1, maxLength: 20 }))
-  fc.assert(
-    fc.property(bodies, fc.iterator(fc.integer({ min: 1, max: 50 })), (sent, sizes) => {
+  await fc.assert(
+    fc.property(bodies, fc.iterator(fc.integer({ min: 1, max: 50 }), { minLength: Infinity }), (sent, sizes) => {
       const found = []
       const frame = (_type, _channel, buffer, start, end) => {
         found.push(Uint8Array.from(buffer.subarray(start, end)))

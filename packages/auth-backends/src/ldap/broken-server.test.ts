@@ -26,7 +26,7 @@ test('a damaged response of the LDAP server refuses the login', async () => {
   const harness = await backendFor(() => response)
   expect(await harness.outcome('ann', 'secret')).toBe('refused: denied by the LDAP server')
   const edit = fc.tuple(fc.nat(REFUSAL.length - 1), fc.integer({ min: 1, max: 255 }), fc.nat(REFUSAL.length + 20))
-  for (const [at, byte, length] of fc.sample(edit, { seed: 1, numRuns: 300 })) {
+  for (const [at, byte, length] of await fc.sample(edit, { seed: 1, numRuns: 300 })) {
     response = Buffer.from(REFUSAL.subarray(0, length))
     if (at !== RESULT_CODE_AT) response[at] = byte
     expect(await harness.outcome('ann', 'secret'), response.toString('hex')).toContain('refused')

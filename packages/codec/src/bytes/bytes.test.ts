@@ -3,8 +3,8 @@ import { expect, test } from 'vitest'
 import { ByteReader, bytesEqual } from './byte-reader.ts'
 import { ByteWriter } from './byte-writer.ts'
 
-test('numbers come back as they were written, while the buffer grows', () => {
-  fc.assert(
+test('numbers come back as they were written, while the buffer grows', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(255),
       fc.nat(65535),

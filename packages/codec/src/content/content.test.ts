@@ -100,8 +100,8 @@ const SMALL: ContentParts = {
 const LARGE: ContentParts = { ...SMALL, body: Buffer.alloc(BODY_PAYLOAD_BYTES_MAX * 2 + 10, 'x') }
 
 describe('wire form', () => {
-  test('every part can be read back from it', () => {
-    fc.assert(
+  test('every part can be read back from it', async () => {
+    await fc.assert(
       fc.property(PARTS, (parts) => {
         const { buffer, start, end } = content(parts)
         expect(contentExchange(buffer, start)).toBe(parts.exchange)
@@ -124,9 +124,9 @@ describe('wire form', () => {
 })
 
 describe('property scan', () => {
-  test('finds what the decoder finds', () => {
+  test('finds what the decoder finds', async () => {
     const scan = new PropertyScan()
-    fc.assert(
+    await fc.assert(
       fc.property(PARTS, ({ properties, ...rest }) => {
         const { buffer, start, end } = content({ ...rest, properties })
         const header = contentHeaderOffset(buffer, start)
@@ -167,9 +167,9 @@ describe('property scan', () => {
     }
   })
 
-  test('random octets never throw', () => {
+  test('random octets never throw', async () => {
     const scan = new PropertyScan()
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         scan.scan(Buffer.from(bytes), 0, bytes.length)
       }),
@@ -222,9 +222,9 @@ describe('deliveries', () => {
   })
 })
 
-test('a header is found in place, also one that was appended', () => {
+test('a header is found in place, also one that was appended', async () => {
   const addedHeader = { name: 'x-added', value: { type: 'longstr', value: 'größe' } }
-  fc.assert(
+  await fc.assert(
     fc.property(PARTS, (parts) => {
       const { buffer, start, end } = content(parts)
       const writer = new ByteWriter()
@@ -240,7 +240,7 @@ test('a header is found in place, also one that was appended', () => {
 })
 
 describe('a rewritten content', () => {
-  test('differs in what was to be changed, and in nothing else', () => {
+  test('differs in what was to be changed, and in nothing else', async () => {
     const changes = fc.record({
       exchange: TEXT,
       routingKey: TEXT,
@@ -248,7 +248,7 @@ describe('a rewritten content', () => {
       replyTo: TEXT,
       isWithoutExpiration: fc.boolean(),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(PARTS, changes, (parts, changed) => {
         const { buffer, start, end } = content(parts)
         const writer = new ByteWriter()

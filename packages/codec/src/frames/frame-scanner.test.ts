@@ -89,13 +89,13 @@ describe('frames', () => {
     expect(scanner.pendingBytes).toBe(0)
   })
 
-  test('any frames cut anywhere come out as they went in', () => {
+  test('any frames cut anywhere come out as they went in', async () => {
     const anyFrame = fc.record({
       type: fc.constantFrom(1, 2, 3),
       channel: fc.integer({ min: 0, max: 65535 }),
       payload: fc.uint8Array({ maxLength: 300 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyFrame, { maxLength: 8 }), fc.array(fc.nat(2000), { maxLength: 8 }), (list, cuts) => {
         const all = Buffer.concat(list.map((each) => frame(each.type, each.channel, each.payload)))
         const edges = [0, ...cuts.map((cut) => Math.min(cut, all.length)), all.length].sort((a, b) => a - b)
@@ -110,8 +110,8 @@ describe('frames', () => {
     )
   })
 
-  test('random octets never throw', () => {
-    fc.assert(
+  test('random octets never throw', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 10 }), (chunks) => {
         scan(new FrameScanner(), chunks)
       }),

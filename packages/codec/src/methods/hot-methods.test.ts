@@ -19,8 +19,8 @@ import {
   writeReject,
 } from './settlement.ts'
 
-test('the parts of a publish are where the codec put them', () => {
-  fc.assert(
+test('the parts of a publish are where the codec put them', async () => {
+  await fc.assert(
     fc.property(
       fc.string({ maxLength: 80 }),
       fc.string({ maxLength: 80 }),
@@ -41,8 +41,8 @@ test('the parts of a publish are where the codec put them', () => {
   )
 })
 
-test('a publish whose strings run over its end is refused', () => {
-  fc.assert(
+test('a publish whose strings run over its end is refused', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (rawBytes) => {
       const bytes = Buffer.from(rawBytes)
       const bits = publishBitsOffset(bytes, 0, bytes.length)

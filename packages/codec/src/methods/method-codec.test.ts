@@ -46,8 +46,8 @@ test('every method is encoded as it is decoded', () => {
   }
 })
 
-test('octets that decode are the octets that the method encodes to', () => {
-  fc.assert(
+test('octets that decode are the octets that the method encodes to', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...KINDS), BYTES, (kind, rest) => {
       const bytes = Buffer.concat([Buffer.alloc(4), rest])
       bytes.writeUInt32BE(METHOD_IDS[kind])
@@ -62,8 +62,8 @@ test('octets that decode are the octets that the method encodes to', () => {
   )
 })
 
-test('random octets never throw', () => {
-  fc.assert(
+test('random octets never throw', async () => {
+  await fc.assert(
     fc.property(BYTES, (bytes) => {
       decodeMethod(Buffer.from(bytes), 0, bytes.length)
     }),

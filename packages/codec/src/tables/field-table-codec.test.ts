@@ -20,8 +20,8 @@ function raw(tag: string, bytes: readonly number[]): Buffer {
   return Buffer.concat([Buffer.from([0, 0, 0, entry.length]), entry])
 }
 
-test('any table comes back as it was', () => {
-  fc.assert(
+test('any table comes back as it was', async () => {
+  await fc.assert(
     fc.property(FIELD_TABLE, (table) => {
       const bytes = encoded(table)
       expect(decodeTable(bytes, 0, bytes.length)).toEqual(ok(table))
@@ -30,8 +30,8 @@ test('any table comes back as it was', () => {
   )
 })
 
-test('a table cut at any octet is an error, never an exception', () => {
-  fc.assert(
+test('a table cut at any octet is an error, never an exception', async () => {
+  await fc.assert(
     fc.property(FIELD_TABLE, (table) => {
       const bytes = encoded(table)
       for (let end = 0; end < bytes.length; end += 1) {
@@ -43,8 +43,8 @@ test('a table cut at any octet is an error, never an exception', () => {
   )
 })
 
-test('random octets never throw', () => {
-  fc.assert(
+test('random octets never throw', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       decodeTable(Buffer.from(bytes), 0, bytes.length)
       decodeTableBody(Buffer.from(bytes), 0, bytes.length)

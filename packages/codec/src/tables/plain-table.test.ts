@@ -15,8 +15,8 @@ test('integers become long, fractions double', () => {
   ])
 })
 
-test('any table can be shown as JSON', () => {
-  fc.assert(
+test('any table can be shown as JSON', async () => {
+  await fc.assert(
     fc.property(FIELD_TABLE, (table) => {
       expect(typeof JSON.stringify(tableToPlain(table))).toBe('string')
     }),

@@ -13,7 +13,7 @@ function holding(value: FieldValue): Buffer {
   return writer.toBuffer()
 }
 
-test('the scan finds a damaged nested table exactly when the decoder does, and the repair makes it decodable', () => {
+test('the scan finds a damaged nested table exactly when the decoder does, and the repair makes it decodable', async () => {
   const damage = (table: FieldTable, offset: number, byte: number): void => {
     const bytes = holding({ type: 'table', value: table })
     if (bytes.length > 11) bytes[11 + (offset % (bytes.length - 11))] = byte
@@ -24,7 +24,7 @@ test('the scan finds a damaged nested table exactly when the decoder does, and t
     const type = decoded.ok ? 'table' : 'binary'
     expect(decodeTable(bytes, 0, bytes.length)).toMatchObject({ value: [{ value: { type } }] })
   }
-  fc.assert(fc.property(FIELD_TABLE, fc.nat(), fc.nat(255), damage), { numRuns: 500 })
+  await fc.assert(fc.property(FIELD_TABLE, fc.nat(), fc.nat(255), damage), { numRuns: 500 })
 })
 
 test.each([TABLE_DEPTH_MAX - 1, TABLE_DEPTH_MAX])('the scan and the decoder agree on %i levels of arrays', (levels) => {

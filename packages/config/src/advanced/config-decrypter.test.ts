@@ -66,9 +66,9 @@ test.each<[Given | string, string]>([
   expect(problems(given)[0]).not.toContain(SECRET)
 })
 
-test('the bytes that a wrong passphrase gives never make the term decoder throw', () => {
+test('the bytes that a wrong passphrase gives never make the term decoder throw', async () => {
   const byte = fc.constantFrom(0, 0, 0, 1, 2, 255, 70, 97, 98, 100, 104, 106, 107, 108, 109, 110, 116, 119)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(byte, { maxLength: 30 }), (bytes) => void decodeExternalTerm(Buffer.from([131, ...bytes]))),
     { seed: 20_261_226, numRuns: 3000 },
   )

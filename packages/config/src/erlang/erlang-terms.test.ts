@@ -62,8 +62,8 @@ const { term } = fc.letrec<{ term: ErlangTerm }>((tie) => ({
   ),
 }))
 
-test('a formatted term parses to the same term', () => {
-  fc.assert(
+test('a formatted term parses to the same term', async () => {
+  await fc.assert(
     fc.property(term, (value) => {
       expect(readErlangTerm(`${showErlangTerm(value)}.`)).toEqual({ ok: true, value })
     }),
@@ -71,13 +71,13 @@ test('a formatted term parses to the same term', () => {
   )
 })
 
-test('any sequence of tokens gives a term or an error with a position', () => {
+test('any sequence of tokens gives a term or an error with a position', async () => {
   const tokens = `[ ] { } << >> #{ # => , | . : / - + ( ) $ \\ " ' """\n ~ ~b ~S % \n fun a utf8 little 0 8 64 99# 16# 1.0e999 x{ ^ \ud800 é`
   const token = fc.oneof(
     { arbitrary: fc.constantFrom(...tokens.split(' '), ' '), weight: 9 },
     { arbitrary: term.map(showErlangTerm), weight: 1 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('', '[', '<<', '"', '#{'), fc.array(token, { maxLength: 12 }), (start, parts) => {
       const parsed = readErlangTerm(`${start}${parts.join('')}.`)
       if (!parsed.ok) expect(parsed.error).toMatch(/^line \d+, column \d+: /)

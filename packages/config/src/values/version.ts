@@ -9,7 +9,7 @@ export const RABBITMQ_VERSION = '3.13.7'
  * The library that matches patterns. All members of a cluster need the same version, so package.json pins it exactly.
  * It is repeated here because an installed bundle has no package folders to read it from.
  */
-export const PATTERN_LIBRARY = 're2js 2.10.0'
+export const PATTERN_LIBRARY = 're2js 2.14.0'
 
 const NUMBERS = /^\d{1,3}\.\d{1,3}\.\d{1,3}$/ // Clients compare them as three numbers.
 

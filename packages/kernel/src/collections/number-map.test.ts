@@ -6,8 +6,8 @@ import { NumberMap } from './number-map.ts'
 const keys = fc.oneof(fc.integer({ min: 1, max: 60 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }))
 const steps = fc.array(fc.record({ key: keys, value: fc.integer(), remove: fc.boolean() }), { maxLength: 500 })
 
-test('a number map behaves like a Map for any mix of sets and deletes', () => {
-  fc.assert(
+test('a number map behaves like a Map for any mix of sets and deletes', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const map = new NumberMap()
       const model = new Map<number, number>()

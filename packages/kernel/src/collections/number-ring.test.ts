@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { NumberRing } from './number-ring.ts'
 
-test('a ring behaves like a list for any mix of pushes and shifts', () => {
-  fc.assert(
+test('a ring behaves like a list for any mix of pushes and shifts', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.option(fc.integer(), { nil: undefined }), { maxLength: 400 }), (steps) => {
       const ring = new NumberRing()
       const list: number[] = []

@@ -5,8 +5,8 @@ import { PositionTable } from './position-table.ts'
 const indexes = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }))
 const steps = fc.array(fc.record({ index: indexes, meta: fc.nat(0xffffffff), take: fc.boolean() }), { maxLength: 500 })
 
-test('a position table behaves like a Map for any mix of sets and takes', () => {
-  fc.assert(
+test('a position table behaves like a Map for any mix of sets and takes', async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const table = new PositionTable()
       const model = new Map<number, number>()

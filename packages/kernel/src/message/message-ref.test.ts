@@ -79,7 +79,7 @@ test('keys that nobody is shown are in the head, and go on with it', () => {
   }
 })
 
-test('a publish that was written as a record is read back whole, wherever it lies', () => {
+test('a publish that was written as a record is read back whole, wherever it lies', async () => {
   const facts = fc.record({
     content: fc.uint8Array({ maxLength: 60 }),
     bodyBytes: fc.integer({ min: 0, max: 2 ** 32 - 1 }),
@@ -89,7 +89,7 @@ test('a publish that was written as a record is read back whole, wherever it lie
     nowMs: fc.integer({ min: 0, max: 2 ** 48 - 1 }),
     at: fc.nat(9),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(facts, ({ content, bodyBytes, isPersistent, priority, ttlMs, nowMs, at }) => {
       const message = new MessageRef()
       message.begin(Buffer.from(content), 0, content.length, isPersistent, bodyBytes, priority, ttlMs)

@@ -258,8 +258,8 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-test('whatever happens, replicas are where the rules want them, and epochs tell leaders apart (PLACE-6)', () => {
-  fc.assert(
+test('whatever happens, replicas are where the rules want them, and epochs tell leaders apart (PLACE-6)', async () => {
+  await fc.assert(
     fc.property(fc.array(steps, { maxLength: 60 }), (history) => {
       const cluster = mirroredCluster(...MEMBERS)
       cluster.declareQueue('q', { leader: mole })

@@ -72,13 +72,13 @@ describe('a node that comes back', () => {
     expect(replica.queue('q')).toMatchObject({ state: 'running', epoch: 2 })
   })
 
-  test('makes of its queues the same, whether anybody looked at them on the way or not', () => {
+  test('makes of its queues the same, whether anybody looked at them on the way or not', async () => {
     const step = fc.record({
       node: fc.constantFrom(hare, mole),
       isUp: fc.boolean(),
       name: fc.constantFrom('p', 'q', 'r'),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const [watched, unwatched] = [clusterOf(hare, mole), clusterOf(hare, mole)]
         for (const { node, isUp, name } of steps) {

@@ -346,13 +346,13 @@ test('policies and what follows them come back from a snapshot', () => {
   expect(restored.hash()).toBe(replica.metadata.hash())
 })
 
-test('whatever the order of changes, each queue follows the policy that the definition names', () => {
+test('whatever the order of changes, each queue follows the policy that the definition names', async () => {
   const command = fc.oneof(
     { weight: 2, arbitrary: policyCommand },
     fc.constantFrom('q1', 'q2', 'x1').map((name): Command => declareQueue(name)),
     fc.constantFrom('x1', 'x2').map((name): Command => declareExchange(name)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(command, { maxLength: 40 }), (commands) => {
       const replica = mirroredCluster(hare)
       for (const each of commands) replica.apply({ ...each, vhost } as Command)

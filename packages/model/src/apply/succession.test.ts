@@ -289,8 +289,8 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-test('whatever members go, none that comes back has to let go what it had in sync', () => {
-  fc.assert(
+test('whatever members go, none that comes back has to let go what it had in sync', async () => {
+  await fc.assert(
     fc.property(fc.array(steps, { minLength: 40, maxLength: 60 }), (history) => {
       const cluster = mirroredCluster(...MEMBERS.slice(0, 3))
       cluster.do(setPolicy('ha', '', ALL))

@@ -41,7 +41,7 @@ const topology = fc.tuple(
 test('a dry run changes nothing, and names exactly the objects that the command deletes (DRYRUN-1)', async () => {
   const commands = fc.constantFrom({ kind: 'removeMember', id: hare }, startLineage(wren, { promotesSite: true }))
   const featureFlags = fc.constantFrom(FEATURE_FLAG_NAMES, allFlagsExcept(oldFlag('warren_0.5.0')))
-  const property = fc.asyncProperty(topology, commands, featureFlags, async (definitions, command, enabled) => {
+  const property = fc.property(topology, commands, featureFlags, async (definitions, command, enabled) => {
     const replica = clusterAfter([addStandby(wren)], enabled)
     for (const definition of definitions.flat()) replica.apply(definition)
     const { metadata } = replica

@@ -111,7 +111,7 @@ test.each([0, ERA - 1, 5 * ERA - 1, 5 * ERA])('a node that has applied index %i 
   expect(metadata.mayBeDeclaredLater(uid)).toBe(true)
 })
 
-test('every later state of a history reads an id as the point at which it was made (ERA-1, ERA-2)', () => {
+test('every later state of a history reads an id as the point at which it was made (ERA-1, ERA-2)', async () => {
   const step = fc.record({
     entries: fc.oneof(fc.integer({ min: 1, max: 3 }), fc.integer({ min: 1, max: 40 * ERA })),
     // Numbers that differ by a multiple of the step compete for the same tags.
@@ -134,5 +134,5 @@ test('every later state of a history reads an id as the point at which it was ma
     }
     expect(points.size).toBe(steps.length)
   })
-  fc.assert(property)
+  await fc.assert(property)
 })

@@ -142,7 +142,7 @@ test('counted repeats in a long pattern are compiled', () => {
   expect(matches(`${'name|'.repeat(40)}^.{1,255}$`, 'orders')).toBe(true)
 })
 
-test('any text is compiled or refused, never anything else', () => {
+test('any text is compiled or refused, never anything else', async () => {
   const piece = fc.constantFrom(
     'a',
     '(',
@@ -164,7 +164,7 @@ test('any text is compiled or refused, never anything else', () => {
     'é',
   )
   const text = fc.array(piece, { maxLength: 20 }).map((pieces) => pieces.join(''))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(text, fc.string({ unit: 'binary' })), (pattern) => {
       expect(reason(pattern)).not.toBe('')
     }),
@@ -201,8 +201,8 @@ test('what was matched before changes no answer', () => {
   }
 })
 
-test('an escaped text is a pattern of itself', () => {
-  fc.assert(
+test('an escaped text is a pattern of itself', async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 20 }), fc.string({ maxLength: 20 }), (text, other) => {
       const pattern = `^${escapePattern(text)}\\z`
       expect(matches(pattern, text)).toBe(true)
@@ -240,8 +240,8 @@ function matchesInEngine(pattern: string, name: string): boolean | undefined {
   }
 }
 
-test('it agrees with the JavaScript engine on what both know', () => {
-  fc.assert(
+test('it agrees with the JavaScript engine on what both know', async () => {
+  await fc.assert(
     fc.property(pattern, fc.array(fc.constantFrom('a', 'b', 'c', '-', '.', '1'), { maxLength: 7 }), (text, letters) => {
       fc.pre(text !== '' && reason(text) !== 'too many counted repeats for its length')
       const name = letters.join('')

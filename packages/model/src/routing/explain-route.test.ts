@@ -72,11 +72,11 @@ test('the way leads over exchanges and alternate exchanges', () => {
   expect(steps(replica, 'none', 'q')).toBeUndefined()
 })
 
-test('what is told is what the router does, binding by binding', () => {
+test('what is told is what the router does, binding by binding', async () => {
   const word = fc.constantFrom('a', 'b', '*', '#')
   const pattern = fc.array(word, { maxLength: 4 }).map((words) => words.join('.'))
   const key = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 5 }).map((words) => words.join('.'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pattern, { maxLength: 6 }), key, key, (patterns, routingKey, extraKey) => {
       const replica = bootstrapped()
       patterns.forEach((each, at) => {

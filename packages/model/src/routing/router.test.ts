@@ -274,13 +274,13 @@ function takes(type: ExchangeType, binding: BindingRecord, key: string): boolean
   return type === 'fanout' || binding.routingKey === '#' || binding.routingKey === key
 }
 
-test('any graph of exchanges routes as the definition does, before and after each change (MODEL-5)', () => {
+test('any graph of exchanges routes as the definition does, before and after each change (MODEL-5)', async () => {
   const name = fc.constantFrom('x0', 'x1', 'x2', 'x3')
   const key = fc.constantFrom('a', 'b', '#')
   const edge = fc.record({ source: name, toExchange: fc.boolean(), target: fc.nat(3), key })
   const types = fc.tuple(...Array.from({ length: 4 }, () => fc.constantFrom<ExchangeType>('direct', 'fanout', 'topic')))
   const alternates = fc.tuple(...Array.from({ length: 4 }, () => fc.option(name)))
-  fc.assert(
+  await fc.assert(
     fc.property(types, alternates, fc.array(edge, { maxLength: 14 }), (kinds, others, edges) => {
       const replica = withQueues('q0', 'q1', 'q2', 'q3')
       for (const [i, type] of kinds.entries()) {

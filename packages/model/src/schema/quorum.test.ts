@@ -172,10 +172,10 @@ class Disks {
   }
 }
 
-test('whoever leads a quorum queue has all that was confirmed, and any majority of the disks is enough (QUORUM-3)', () => {
+test('whoever leads a quorum queue has all that was confirmed, and any majority of the disks is enough (QUORUM-3)', async () => {
   const node = fc.constantFrom(...NODES)
   const step: fc.Arbitrary<Step> = fc.tuple(fc.constantFrom('confirm', 'turn', 'turn', 'grow', 'shrink'), node)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 40 }), node, (steps, lost) => {
       const disks = new Disks()
       for (const one of steps) {

@@ -75,7 +75,7 @@ function expectSound(metadata, before, command) {
     expect(diskCount(queue) + inherited.length, 'SITE-7').toBeGreaterThanOrEqual(had)
 }
 
-test('replicas stay in their sites, no copied queue is deleted, and a snapshot continues alike', () => {
+test('replicas stay in their sites, no copied queue is deleted, and a snapshot continues alike', async () => {
   const history = fc.array(fc.tuple(fc.nat(ACTIONS.length - 1), fc.nat(59)), { minLength: 25, maxLength: 25 })
   const property = fc.property(fc.noBias(history), (choices) => {
     const { metadata } = clusterAfter(SET_UP)
@@ -92,5 +92,5 @@ test('replicas stay in their sites, no copied queue is deleted, and a snapshot c
       expect(restored.hash()).toBe(metadata.hash())
     }
   })
-  fc.assert(property, { numRuns: 150 })
+  await fc.assert(property, { numRuns: 150 })
 })

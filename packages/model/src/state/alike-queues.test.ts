@@ -57,8 +57,8 @@ function historyOf(steps: readonly Step[]): readonly (readonly QueueRecord[])[] 
   })
 }
 
-test('a queue gets the same placement from a queue that is placed alike as it would compute itself', () => {
-  fc.assert(
+test('a queue gets the same placement from a queue that is placed alike as it would compute itself', async () => {
+  await fc.assert(
     fc.property(fc.array(anyStep, { minLength: 10, maxLength: 25 }), (steps) => {
       const shared = historyOf(steps)
       const repeat = vi.spyOn(AlikeQueues.prototype, 'repeat').mockReturnValue(false)

@@ -81,7 +81,7 @@ function declare(replica, { type, size, leader }, name = 'm') {
 }
 
 describe('for any labels, including missing ones', () => {
-  test('no placement is spread better than that of a new queue, and a drained node gets no replica', () => {
+  test('no placement is spread better than that of a new queue, and a drained node gets no replica', async () => {
     const property = fc.property(anyCluster, fc.boolean(), (plan, isDrained) => {
       const replica = mirroredCluster(...plan.nodes)
       setLabels(replica, plan)
@@ -95,10 +95,10 @@ describe('for any labels, including missing ones', () => {
         )
       }
     })
-    fc.assert(property, RUNS)
+    await fc.assert(property, RUNS)
   })
 
-  test('a mirrored queue grows, shrinks and replaces a failed node with the best spread', () => {
+  test('a mirrored queue grows, shrinks and replaces a failed node with the best spread', async () => {
     const property = fc.property(anyCluster, (plan) => {
       const { labels, leader, others, size } = plan
       const replica = mirroredCluster(...plan.nodes)
@@ -117,10 +117,10 @@ describe('for any labels, including missing ones', () => {
       const free = others.filter((node) => node !== lost && !kept.includes(node))
       expect(spread()).toBe(bestSpread([leader, ...kept], free, 1, labels))
     })
-    fc.assert(property, RUNS)
+    await fc.assert(property, RUNS)
   })
 
-  test('moves repair any placement, and never leave fewer replicas in sync', () => {
+  test('moves repair any placement, and never leave fewer replicas in sync', async () => {
     const property = fc.property(anyCluster, (plan) => {
       const replica = mirroredCluster(...plan.nodes)
       const { uid } = declare(replica, plan)
@@ -136,11 +136,11 @@ describe('for any labels, including missing ones', () => {
       expect(replicas).toHaveLength(plan.size)
       expect(sharedPairs(replicas, plan.labels)).toBe(bestSpread([], plan.nodes, plan.size, plan.labels))
     })
-    fc.assert(property, RUNS)
+    await fc.assert(property, RUNS)
   })
 })
 
-test('without labels, replicas go to the nodes with the fewest replicas, then by name, and never move', () => {
+test('without labels, replicas go to the nodes with the fewest replicas, then by name, and never move', async () => {
   const property = fc.property(fc.array(anyCluster, { minLength: 1, maxLength: 4 }), (plans) => {
     const nodes = ['n6', 'n0', 'n5', 'n1', 'n4', 'n2', 'n3']
     const replica = mirroredCluster(...nodes)
@@ -154,7 +154,7 @@ test('without labels, replicas go to the nodes with the fewest replicas, then by
       expect(replica.do({ kind: 'spreadReplicas', uid }).changed).toBe(false)
     }
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
 test('internal queues and groups that grow are spread', () => {

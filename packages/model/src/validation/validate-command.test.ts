@@ -94,7 +94,7 @@ test('evaluating and previewing refuse what proposing refuses', () => {
   expect(new Metadata().previewPolicy(policy)).toEqual(validateCommand(policy))
 })
 
-test('whatever passes is decoded, applied and restored from a snapshot (VALIDATE-1)', () => {
+test('whatever passes is decoded, applied and restored from a snapshot (VALIDATE-1)', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', '\0', '\ud83d', '\udcec', '\ufffd', '{', '"') })
   const table = fc.dictionary(text, fc.oneof(fc.jsonValue(), text, fc.bigInt()))
   const value = fc.oneof(text, fc.double(), fc.anything({ withBigInt: true }), fc.json())
@@ -117,7 +117,7 @@ test('whatever passes is decoded, applied and restored from a snapshot (VALIDATE
     metadata.apply(2, proposal)
     expect(Metadata.restore(metadata.snapshot()).hash()).toBe(metadata.hash())
   })
-  fc.assert(property, { numRuns: 2000, seed: 1 })
+  await fc.assert(property, { numRuns: 2000, seed: 1 })
   expect(passed).toBeGreaterThan(200)
 })
 

@@ -76,13 +76,13 @@ function collectingOutput(chunks) {
   }
 }
 
-test('a PUBLISH that is stored and delivered equals the original, in any pair of versions', () => {
+test('a PUBLISH that is stored and delivered equals the original, in any pair of versions', async () => {
   const [contentWriter, deliveryWriter] = [
     new ContentWriter({ exchange: 'x', sparkplug: false }),
     new DeliveryWriter(false),
   ]
   const messages = fc.record({ topic: topics, payload: payloads, qos: qoses, retain: fc.boolean(), messageId: ids })
-  fc.assert(
+  await fc.assert(
     fc.property(
       messages,
       messageProperties,
@@ -108,7 +108,7 @@ test('a PUBLISH that is stored and delivered equals the original, in any pair of
   )
 })
 
-test('CONNECT is decoded as mqtt-packet encodes it', () => {
+test('CONNECT is decoded as mqtt-packet encodes it', async () => {
   const wills = fc.record({ topic: topics, payload: binaries, qos: qoses, retain: fc.boolean() })
   const connects = fc.record({
     clientId: topics,
@@ -118,7 +118,7 @@ test('CONNECT is decoded as mqtt-packet encodes it', () => {
     password: binaries,
     will: wills,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(connects, versions, ids, (connect, protocolVersion, receiveMaximum) => {
       const bridgeMode = protocolVersion < 5 && connect.clean
       const protocolId = protocolVersion === 3 ? 'MQIsdp' : 'MQTT'
@@ -148,10 +148,10 @@ test('CONNECT is decoded as mqtt-packet encodes it', () => {
   )
 })
 
-test('SUBSCRIBE, UNSUBSCRIBE and acknowledgements are decoded as mqtt-packet encodes them', () => {
+test('SUBSCRIBE, UNSUBSCRIBE and acknowledgements are decoded as mqtt-packet encodes them', async () => {
   const options = fc.record({ topic: topics, qos: qoses, nl: fc.boolean(), rap: fc.boolean(), rh: qoses })
   const subscriptionIds = fc.integer({ min: 1, max: 268_435_455 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(options, { minLength: 1 }), ids, subscriptionIds, (subscriptions, messageId, id) => {
       const subscribe = { cmd: 'subscribe', messageId, subscriptions, properties: { subscriptionIdentifier: id } }
       const filters = subscriptions.map(({ topic, qos, nl, rap, rh }) => ({
@@ -177,8 +177,8 @@ test('SUBSCRIBE, UNSUBSCRIBE and acknowledgements are decoded as mqtt-packet enc
   )
 })
 
-test('mqtt-packet decodes CONNACK and SUBACK', () => {
-  fc.assert(
+test('mqtt-packet decodes CONNACK and SUBACK', async () => {
+  await fc.assert(
     fc.property(
       topics,
       ids,

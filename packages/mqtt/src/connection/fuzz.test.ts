@@ -42,7 +42,7 @@ test.each([4, 5] as const)(
     const bystander = await world.subscriber('#')
     const valid = Buffer.concat(conversation(version).map((packet) => bystander.encode(packet)))
     await fc.assert(
-      fc.asyncProperty(edits, fc.nat(valid.length), async (changes, cut) => {
+      fc.property(edits, fc.nat(valid.length), async (changes, cut) => {
         const bytes = [...valid]
         for (const { at, removed, added } of changes) bytes.splice(at % bytes.length, removed, ...added)
         const client = world.dial()

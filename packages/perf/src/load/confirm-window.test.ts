@@ -38,12 +38,12 @@ test('one that is never confirmed stops the publisher only after four windows', 
   expect(window.outstanding).toBe(1)
 })
 
-test('it agrees with a plain set of numbers', () => {
+test('it agrees with a plain set of numbers', async () => {
   const step = fc.oneof(
     fc.record({ kind: fc.constant('send' as const), count: fc.nat(20) }),
     fc.record({ kind: fc.constant('settle' as const), tag: fc.nat(200), multiple: fc.boolean() }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const window = new ConfirmWindow(50)
       const waiting = new Set<number>()

@@ -8,9 +8,9 @@ function filled(values: readonly number[]): LatencyHistogram {
   return histogram
 }
 
-test('a percentile is at most 1.6 % above the true one', () => {
+test('a percentile is at most 1.6 % above the true one', async () => {
   const duration = fc.oneof(fc.nat(200), fc.nat(100_000), fc.nat(2 ** 31 - 1), fc.nat(2 ** 36))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(duration, { minLength: 1, maxLength: 200 }),
       fc.constantFrom(50, 95, 99, 99.9, 100),

@@ -38,14 +38,14 @@ function unpack(code, data, records, plainBytes) {
 
 const PLAIN = Buffer.concat([entryOf(Buffer.from('abcdefgh'.repeat(500))), entryOf(Buffer.from('the second message'))])
 
-test.each(CODECS)('%s is unpacked, and cannot exceed its announced size', (_name, code, compress) => {
+test.each(CODECS)('%s is unpacked, and cannot exceed its announced size', async (_name, code, compress) => {
   const data = compress(PLAIN)
   expect(unpack(code, data, 2, PLAIN.length)).toEqual({ ok: true, value: PLAIN })
   expect(unpack(code, data, 3, PLAIN.length).error).toBe('the sub-batch does not contain exactly 3 messages')
   expect(unpack(code, data, 2, 100).error).toMatch(/^cannot decompress/)
   expect(unpack(code, data, 2, 2 ** 31).error).toMatch(/more than the limit/)
   expect(unpack(code, data, 2, 2 ** 20).error).toMatch(/far smaller/)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(data.length - 1), fc.nat(255), (at, byte) => {
       const damaged = Buffer.from(data).fill(byte, at, at + 1)
       const result = unpack(code, damaged, 2, PLAIN.length)
@@ -59,9 +59,9 @@ test('a Snappy literal whose length has its top bit set is refused', () => {
   expect(unpack(2, Buffer.from('08fcfaffffff00', 'hex'), 1, 8).error).toMatch(/a literal is out of bounds/)
 })
 
-test.each(CODECS.slice(1, 4))('%s restores random mixtures of literals and repetitions', (_name, code, compress) => {
+test.each(CODECS.slice(1, 4))('%s restores random mixtures of literals and repetitions', async (_name, code, compress) => {
   const piece = fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 400, size: 'max' }), fc.nat(30))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       const body = Buffer.concat(pieces.map(([bytes, times]) => Buffer.alloc(bytes.length * times, bytes)))
       const plain = entryOf(Buffer.concat([body, body]))

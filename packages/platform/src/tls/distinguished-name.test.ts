@@ -61,7 +61,7 @@ test('a certificate with an empty subject is identified by its alternative names
   expect([alternative('otherName'), alternative('otherName', 1)]).toEqual([undefined, 'ann@corp'])
 })
 
-test('a damaged certificate yields names or undefined, never an exception', () => {
+test('a damaged certificate yields names or undefined, never an exception', async () => {
   const { raw } = issue({ subject: '/C=DE/OU=a+CN=b/postalCode=1/CN=Müller' })
   const edits = fc.array(fc.tuple(fc.nat(220), fc.nat(255)), { minLength: 1, maxLength: 4 })
   const outcomes = new Set<boolean>()
@@ -74,6 +74,6 @@ test('a damaged certificate yields names or undefined, never an exception', () =
     commonName(names.subject)
     expect(distinguishedName(names.subject) + distinguishedName(names.issuer)).toMatch(/^[\x20-\x7d]*$/)
   })
-  fc.assert(check, { seed: 1, numRuns: 10_000 })
+  await fc.assert(check, { seed: 1, numRuns: 10_000 })
   expect(outcomes.size).toBe(2)
 })

@@ -2,10 +2,10 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DueTimes } from './due-times.ts'
 
-test('what is due comes out in the order of its times, whatever was changed before', () => {
+test('what is due comes out in the order of its times, whatever was changed before', async () => {
   const time = fc.oneof(fc.nat(50), fc.constant(Number.POSITIVE_INFINITY))
   const step = fc.record({ key: fc.integer({ min: 1, max: 12 }), time })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80 }), fc.nat(60), (steps, nowMs) => {
       const due = new DueTimes()
       const model = new Map<number, number>()

@@ -40,7 +40,7 @@ const STEP = fc.record({
   index: fc.integer({ min: 1, max: COUNT + 3 }),
 })
 
-test('a reorder in slices has the result of one in a single step (UNLOADED-1, UNLOADED-2, UNLOADED-3)', () => {
+test('a reorder in slices has the result of one in a single step (UNLOADED-1, UNLOADED-2, UNLOADED-3)', async () => {
   const property = fc.property(
     fc.constantFrom(...ORDERS),
     fc.array(STEP, { minLength: 15, maxLength: 40 }),
@@ -73,7 +73,7 @@ test('a reorder in slices has the result of one in a single step (UNLOADED-1, UN
       expect(sliced).toEqual(atOnce)
     },
   )
-  fc.assert(property, { numRuns: 100 })
+  await fc.assert(property, { numRuns: 100 })
 })
 
 test('a reorder reads the priority of no unacked message until it is requeued, and loads only one slice', () => {

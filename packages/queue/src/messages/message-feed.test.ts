@@ -26,7 +26,7 @@ function feedOf(indexes: number[], kind: string): MessageFeed {
 
 test.each(['table', 'order', 'merged'])(
   'a feed (%s) reports each message until it has passed it on, once and in order (FEED-1, FEED-2)',
-  (kind) => {
+  async (kind) => {
     const steps = fc.array(fc.record({ pass: fc.integer({ min: 1, max: 3000 }), remove: fc.nat(9000) }), {
       maxLength: 5,
     })
@@ -48,6 +48,6 @@ test.each(['table', 'order', 'merged'])(
         ])
       }
     })
-    fc.assert(property, { numRuns: 4 })
+    await fc.assert(property, { numRuns: 4 })
   },
 )

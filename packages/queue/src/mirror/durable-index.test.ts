@@ -2,9 +2,9 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DurableIndex } from './durable-index.ts'
 
-test('the durable index is that of the last pair whose sequence is synced', () => {
+test('the durable index is that of the last pair whose sequence is synced', async () => {
   const step = fc.record({ isSync: fc.boolean(), advance: fc.nat(3) })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
       const pairs = new DurableIndex()
       const all: { sequence: number; index: number }[] = []

@@ -13,8 +13,8 @@ function members(runs: IndexRuns): number[] {
 }
 
 describe('runs of indexes', () => {
-  test('hold what they are made of, in as few runs as there are', () => {
-    fc.assert(
+  test('hold what they are made of, in as few runs as there are', async () => {
+    await fc.assert(
       fc.property(sets, (all) => {
         const runs = IndexRuns.of(all)
         expect(members(runs)).toEqual(all)
@@ -27,8 +27,8 @@ describe('runs of indexes', () => {
     )
   })
 
-  test('less others are what is in the one and not in the other', () => {
-    fc.assert(
+  test('less others are what is in the one and not in the other', async () => {
+    await fc.assert(
       fc.property(sets, sets, (some, others) => {
         const rest = IndexRuns.of(some).without(IndexRuns.of(others))
         expect(members(rest)).toEqual(some.filter((index) => !others.includes(index)))

@@ -8,13 +8,13 @@ function indexesOf({ firsts, counts, size }: Pick<SettleRanges, 'firsts' | 'coun
   )
 }
 
-test('instances that take turns with the spare arrays keep their own indexes, in order', () => {
+test('instances that take turns with the spare arrays keep their own indexes, in order', async () => {
   const step = fc.record({
     instance: fc.nat(2),
     action: fc.constantFrom('add', 'add', 'read', 'clear'),
     offset: fc.nat(4),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), (steps) => {
       const instances = [0, 1, 2].map(() => ({ ranges: new SettleRanges(), added: [], read: undefined }))
       for (const { instance, action, offset } of steps) {

@@ -59,11 +59,11 @@ class Model {
   }
 }
 
-test.each([3, 6, 10])('of up to %i messages, the oldest deliverable one is always next (ORDER-1 to ORDER-4)', (max) => {
+test.each([3, 6, 10])('of up to %i messages, the oldest deliverable one is always next (ORDER-1 to ORDER-4)', async (max) => {
   const model = new Model()
   const { lines } = model
 
-  for (const [at, choice] of fc.sample(fc.tuple(fc.nat(max - 1), fc.nat(6)), {
+  for (const [at, choice] of await fc.sample(fc.tuple(fc.nat(max - 1), fc.nat(6)), {
     seed: max,
     numRuns: 600,
     unbiased: true,

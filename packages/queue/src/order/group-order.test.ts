@@ -238,8 +238,8 @@ function check(queue: GroupedQueue, groups: readonly number[], taken: ReadonlySe
   }
 }
 
-test('a group is never at two consumers, and nothing waits that somebody may have', () => {
-  fc.assert(
+test('a group is never at two consumers, and nothing waits that somebody may have', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => {
       const queue = new GroupedQueue()
       queue.machine.applyRules(RULES)

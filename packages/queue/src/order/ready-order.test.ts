@@ -83,13 +83,13 @@ const STEP = fc.record({
 test.each([
   ['arrival', () => new ArrivalOrder(), 1],
   ['priority', () => new PriorityOrder(2), 3],
-])('the %s order has the messages of a sorted list after each operation', (_, create, levels) => {
+])('the %s order has the messages of a sorted list after each operation', async (_, create, levels) => {
   const order = create()
   const out: Message[] = []
   let ready: Message[] = []
   let last = 0
 
-  for (const [nowMs, { kind, pick }] of fc.sample(STEP, { seed: 1, numRuns: 250, unbiased: true }).entries()) {
+  for (const [nowMs, { kind, pick }] of (await fc.sample(STEP, { seed: 1, numRuns: 250, unbiased: true })).entries()) {
     if (kind === 'push' || ready.length === 0) {
       last += 1
       const deadlineMs = pick % 2 === 0 ? NO_DEADLINE : nowMs + (pick % 40)

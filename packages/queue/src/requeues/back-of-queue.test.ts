@@ -180,10 +180,10 @@ describe('a queue with a moved message', () => {
   })
 })
 
-test('whatever fails, every other message is acknowledged, and every failing one stays and is retried', () => {
+test('whatever fails, every other message is acknowledged, and every failing one stays and is retried', async () => {
   const message = fc.record({ priority: fc.constantFrom(0, 1, 5, 9), fails: fc.boolean() })
   const scenario = [fc.array(message, { maxLength: 12 }), fc.constantFrom(STRICT, TWO), fc.constantFrom({}, ALL)]
-  fc.assert(
+  await fc.assert(
     fc.property(...scenario, (messages, options, request) => {
       const queue = new TestQueue(options, MOVING)
       for (const { priority } of messages) queue.publish(1, { priority })

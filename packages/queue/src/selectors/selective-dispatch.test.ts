@@ -116,9 +116,9 @@ describe.each([
     expect(successor.got).toEqual([1, 2, 3, 4])
   })
 
-  test('SELECT-1: every consumer takes its first match, and none that has credit leaves a match behind', () => {
+  test('SELECT-1: every consumer takes its first match, and none that has credit leaves a match behind', async () => {
     const step = fc.tuple(fc.nat(5), fc.nat(1_000))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
         const { machine, consume, publish, settle } = open(order)
         const [ready, unacked, priorities, sinks] = [new Set(), [], [0], []]
@@ -326,7 +326,7 @@ describe('with message groups', () => {
     expect(third.got).toContain(4)
   })
 
-  test('ORDER-4, ORDER-5, SELECT-6: a group is at one consumer, in order, and no available match is left', () => {
+  test('ORDER-4, ORDER-5, SELECT-6: a group is at one consumer, in order, and no available match is left', async () => {
     const step = fc.tuple(
       fc.constantFrom('publish', 'publish', 'consume', 'cancel', 'grant', 'grant', 'ack', 'ack', 'requeue', 'pageOut'),
       fc.nat(1_000),
@@ -385,6 +385,6 @@ describe('with message groups', () => {
         for (const each of sinks) if (each.hasCredit()) expect(firstFor(each), 'nothing is left').toBe(Infinity)
       }
     }
-    fc.assert(fc.property(fc.boolean(), fc.array(step, { maxLength: 120, size: 'max' }), check), { numRuns: 150 })
+    await fc.assert(fc.property(fc.boolean(), fc.array(step, { maxLength: 120, size: 'max' }), check), { numRuns: 150 })
   })
 })

@@ -21,7 +21,7 @@ test('the inter-node port survives generated HTTP/2 requests from a client witho
     body: fc.oneof(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 40 }).map(message)),
     isCut: fc.boolean(),
   })
-  for (const { method, path, type, body, isCut } of fc.sample(request, { seed: 1, numRuns: 200 })) {
+  for (const { method, path, type, body, isCut } of await fc.sample(request, { seed: 1, numRuns: 200 })) {
     const session = connect(`http://127.0.0.1:${node.endpoint.port}`).on('error', () => undefined)
     await once(session, 'connect')
     const target = method === 'CONNECT' ? { ':authority': 'a:1' } : { ':path': path }

@@ -45,15 +45,15 @@ function damaged(valid: readonly Uint8Array[]): fc.Arbitrary<Buffer> {
   )
 }
 
-test('a damaged control message is refused, or decodes to a message that can be encoded again', () => {
+test('a damaged control message is refused, or decodes to a message that can be encoded again', async () => {
   const check = (bytes: Buffer): void => {
     const message = decodeControl(bytes)
     if (message !== undefined) expect(decodeControl(encodeControl(message))?.kind).toBe(message.kind)
   }
-  fc.assert(fc.property(damaged(CONTROL_MESSAGES), check), RUNS)
+  await fc.assert(fc.property(damaged(CONTROL_MESSAGES), check), RUNS)
 })
 
-test('a damaged ctl frame is refused, or decodes to a frame that can be encoded again', () => {
+test('a damaged ctl frame is refused, or decodes to a frame that can be encoded again', async () => {
   const request = {
     command: 'list_queues',
     vhost: '/',
@@ -70,19 +70,19 @@ test('a damaged ctl frame is refused, or decodes to a frame that can be encoded 
     const frame = decodeFrame(bytes)
     if (frame !== undefined) expect(encodeFrame(frame).length).toBeGreaterThan(0)
   }
-  fc.assert(fc.property(damaged(valid), check), RUNS)
+  await fc.assert(fc.property(damaged(valid), check), RUNS)
 })
 
-test('a damaged batch is refused, or yields records from within the message', () => {
+test('a damaged batch is refused, or yields records from within the message', async () => {
   const valid = [1, 200].map((bytes) => encodeBatch(Buffer.alloc(LANE_PREFIX_BYTES + bytes, 1)))
   const check = (bytes: Buffer): void => {
     const records = decodeBatch(bytes)
     if (records.ok) expect(bytes.includes(records.value)).toBe(true)
   }
-  fc.assert(fc.property(damaged(valid), check), RUNS)
+  await fc.assert(fc.property(damaged(valid), check), RUNS)
 })
 
-test('a damaged stream yields the same messages and the same error however it is cut, and none above the limit', () => {
+test('a damaged stream yields the same messages and the same error however it is cut, and none above the limit', async () => {
   const framed = CONTROL_MESSAGES.map((message) => {
     const prefix = Buffer.alloc(PREFIX_BYTES)
     writePrefix(prefix, message.length)
@@ -105,5 +105,5 @@ test('a damaged stream yields the same messages and the same error however it is
     expect(results).toEqual(read(bytes, bytes.length + 1))
     expect(results.filter((each) => typeof each === 'number' && each > MESSAGE_BYTES_MAX)).toEqual([])
   }
-  fc.assert(fc.property(damaged([Buffer.concat(framed)]), fc.integer({ min: 1, max: 20 }), check), RUNS)
+  await fc.assert(fc.property(damaged([Buffer.concat(framed)]), fc.integer({ min: 1, max: 20 }), check), RUNS)
 })

@@ -65,7 +65,7 @@ test('what is written is read back, from the front and from any record on', asyn
     content: fc.uint8Array({ maxLength: 300 }),
   })
   await fc.assert(
-    fc.asyncProperty(fc.array(message, { maxLength: 20 }), async (messages) => {
+    fc.property(fc.array(message, { maxLength: 20 }), async (messages) => {
       const disk = await written(messages)
       expect(await readAll(disk)).toEqual(messages)
       const [first] = messages

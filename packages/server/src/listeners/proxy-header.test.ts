@@ -93,7 +93,7 @@ test.each([
   expect(readProxyHeader(Buffer.from(bytes, 'latin1'))).toMatchObject({ ok: false })
 })
 
-test('a mutated header is refused, incomplete, or has valid addresses, however it is split', () => {
+test('a mutated header is refused, incomplete, or has valid addresses, however it is split', async () => {
   const headers = fc.constantFrom(
     Buffer.from('PROXY TCP4 192.0.2.7 198.51.100.1 56324 5672\r\nAMQP'),
     Buffer.from('PROXY TCP6 2001:db8::1 ::ffff:192.0.2.7 1 5671\r\nAMQP'),
@@ -114,7 +114,7 @@ test('a mutated header is refused, incomplete, or has valid addresses, however i
     expect(length).toBeLessThanOrEqual(bytes.length)
     if (endpoints !== undefined) expect(isIP(endpoints.peerHost) * isIP(endpoints.host)).not.toBe(0)
   })
-  fc.assert(check, { seed: 1, numRuns: 10_000 })
+  await fc.assert(check, { seed: 1, numRuns: 10_000 })
   expect(outcomes.size).toBe(3)
 })
 

@@ -12,9 +12,9 @@ test('what is settled twice counts once', () => {
   expect(tags.size).toBe(1)
 })
 
-test('it counts as a set does, in whatever order they are settled', () => {
+test('it counts as a set does, in whatever order they are settled', async () => {
   const step = fc.record({ opened: fc.nat(3000), settled: fc.nat(3000), multiple: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step), (steps) => {
       const tags = new OpenTags()
       const open = new Set<number>()

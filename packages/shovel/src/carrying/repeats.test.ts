@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ONE_QUEUE, Repeats } from './repeats.ts'
 
-test('each publish is known by its delivery, however often and in whatever order others are refused', () => {
+test('each publish is known by its delivery, however often and in whatever order others are refused', async () => {
   const step = fc.tuple(fc.constantFrom('plain', 'kept', 'confirm', 'refuse', 'repeat', 'restart'), fc.nat())
   const property = fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
     const repeats = new Repeats()
@@ -34,7 +34,7 @@ test('each publish is known by its delivery, however often and in whatever order
       if (open.size + repeats.waiting === 0) expect(repeats.isIdle).toBe(true)
     }
   })
-  fc.assert(property)
+  await fc.assert(property)
 })
 
 function withCopies(...addresses: readonly string[]): Repeats {

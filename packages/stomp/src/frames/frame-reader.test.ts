@@ -32,11 +32,11 @@ function read(input: string | Buffer, { version = '1.2' as Version, sizes = [1e9
 
 const SIZES = fc.array(fc.integer({ min: 1, max: 40 }), { minLength: 1 })
 
-test('any headers and bodies survive, however the input is split', () => {
+test('any headers and bodies survive, however the input is split', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a:\\\n\r é€😀'), maxLength: 6 })
   const headers = fc.uniqueArray(fc.tuple(text, text), { selector: ([name]) => name })
   const frames = fc.array(fc.record({ headers, body: fc.uint8Array(), eol: fc.constantFrom('\n', '\r\n') }))
-  fc.assert(
+  await fc.assert(
     fc.property(frames, SIZES, (sent, sizes) => {
       const all = sent.map((frame) => ({
         ...frame,
@@ -52,9 +52,9 @@ test('any headers and bodies survive, however the input is split', () => {
   )
 })
 
-test('arbitrary input gives the same frames or the same error, however it is split', () => {
+test('arbitrary input gives the same frames or the same error, however it is split', async () => {
   const pieces = ['SEND', 'CONNECT', '\n', '\n\n', '\r', '\0', ':', 'a', '\\', '\\c', 'content-length:', '3', '\xff']
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.constantFrom(...pieces), { maxLength: 60, size: 'max' }), SIZES, (parts, sizes) => {
       const input = Buffer.from(parts.join(''), 'latin1')
       expect(read(input, { sizes })).toEqual(read(input))

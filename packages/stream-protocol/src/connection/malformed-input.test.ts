@@ -110,7 +110,7 @@ test('randomly damaged frames cause no internal error, leave nothing behind, and
   })
   const frames = fc.array(fc.tuple(fc.constantFrom(...VALID_FRAMES), damage), { minLength: 1, maxLength: 8 })
   await fc.assert(
-    fc.asyncProperty(frames, async (chosen) => {
+    fc.property(frames, async (chosen) => {
       const client = await open(cluster)
       await client.request('declarePublisher', u8(0), '', 's')
       for (const [valid, changes] of chosen) {

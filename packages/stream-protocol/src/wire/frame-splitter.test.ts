@@ -5,12 +5,12 @@ import { expect, test } from 'vitest'
 import { InputBuffer } from '../../../session/src/transport/input-buffer.ts'
 import { FrameSplitter } from './frame-splitter.ts'
 
-test('frames arrive whole and in order, however the input is cut, held and repeated', () => {
+test('frames arrive whole and in order, however the input is cut, held and repeated', async () => {
   const frames = fc.array(fc.record({ bytes: fc.uint8Array({ minLength: 4, maxLength: 40 }), step: fc.nat(3) }))
   const reads = fc.array(fc.record({ length: fc.integer({ min: 1, max: 90 }), resumes: fc.boolean() }), {
     minLength: 1,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(frames, reads, (sent, cuts) => {
       const received: string[] = []
       let [isHeld, wasRepeated] = [false, false]

@@ -2,8 +2,8 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { assignPartitions } from './assign-partitions.ts'
 
-test('every partition gets one member, the shares are even, and a change moves only one share', () => {
-  fc.assert(
+test('every partition gets one member, the shares are even, and a change moves only one share', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 20 }), fc.array(fc.option(fc.nat()), { maxLength: 20 }), (count, changes) => {
       const partitions = Array.from({ length: count }, (_, index) => String(index))
       let shares = [partitions]

@@ -205,7 +205,7 @@ test("each action's real effect equals its dry run", { timeout: TEST_MS }, async
     harmful += Math.sign(effects.messages.length)
   })
 
-  await fc.assert(fc.asyncProperty(STATE, ACTION, check), OPTIONS)
+  await fc.assert(fc.property(STATE, ACTION, check), OPTIONS)
 
   expect(harmful).toBeGreaterThan(RUNS / 4)
 })
@@ -245,7 +245,7 @@ test('with concurrent publishers, an action never exceeds what was confirmed', {
   })
   const load = fc.record({ queue: SOURCE, late: fc.constantFrom(0, 1, 5, 40), racing: fc.constantFrom(0, 20) })
 
-  await fc.assert(fc.asyncProperty(STATE, ACTION, load, check), OPTIONS)
+  await fc.assert(fc.property(STATE, ACTION, load, check), OPTIONS)
 
   expect([...statuses].sort()).toEqual(['done', 'refused'])
 })

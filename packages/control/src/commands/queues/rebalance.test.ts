@@ -147,9 +147,9 @@ function member(id: NodeId, isDraining: boolean): MemberRecord {
   }
 }
 
-test('the moves go to synchronised mirrors on nodes that are not drained, and nothing more even can be had by another', () => {
+test('the moves go to synchronised mirrors on nodes that are not drained, and nothing more even can be had by another', async () => {
   const placed = fc.uniqueArray(fc.constantFrom(...NODES), { minLength: 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(placed, { maxLength: 30 }), fc.subarray(NODES), (syncSets, drained) => {
       const queues = syncSets.map((syncSet, i): LedQueue => {
         const [leader = '' as NodeId] = syncSet

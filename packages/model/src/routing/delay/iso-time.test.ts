@@ -2,9 +2,9 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseIsoTime } from './iso-time.ts'
 
-test('every time that JavaScript writes is read back exactly', () => {
+test('every time that JavaScript writes is read back exactly', async () => {
   const times = fc.integer({ min: -62_000_000_000_000, max: 253_000_000_000_000 })
-  fc.assert(
+  await fc.assert(
     fc.property(times, (ms) => parseIsoTime(new Date(ms).toISOString()) === ms),
     { seed: 1, numRuns: 2000 },
   )

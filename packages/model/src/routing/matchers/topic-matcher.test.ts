@@ -34,8 +34,8 @@ function routed(replica: Replica, key: string): string[] {
 const word = fc.constantFrom('a', 'b', '', '*', '#', 'a*')
 const topic = fc.array(word, { maxLength: 5 }).map((parts) => parts.join('.'))
 
-test('it matches as the definition does, while bindings come and go', () => {
-  fc.assert(
+test('it matches as the definition does, while bindings come and go', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(topic, { minLength: 1, maxLength: 8 }),
       fc.array(topic, { minLength: 1, maxLength: 8 }),
@@ -57,10 +57,10 @@ test('it matches as the definition does, while bindings come and go', () => {
   )
 })
 
-test('long keys with common words match as the definition does after any additions and removals', () => {
+test('long keys with common words match as the definition does after any additions and removals', async () => {
   const longTopic = fc.array(fc.constantFrom('a', 'a', 'a', 'ab', '', '*', '#'), { maxLength: 7 })
   const text = longTopic.map((parts) => parts.join('.'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uniqueArray(text, { minLength: 2, maxLength: 10 }), fc.array(text), (patterns, keys) => {
       const replica = withTopics(...patterns)
       const probes = [...keys, ...patterns.map((pattern) => pattern.replaceAll(/[*#]/g, 'a'))]

@@ -24,8 +24,8 @@ function treeOf(added: readonly string[], deleted: readonly string[]) {
   return { tree, left: [...new Set(added)].filter((path) => !deleted.includes(path)).sort() }
 }
 
-test('a topic finds exactly the stored filters that match it', () => {
-  fc.assert(
+test('a topic finds exactly the stored filters that match it', async () => {
+  await fc.assert(
     fc.property(fc.array(filter, { maxLength: 30 }), fc.array(filter), topic, (added, deleted, wanted) => {
       const { tree, left } = treeOf(added, deleted)
       expect(tree.matchingTopic(wanted).sort()).toEqual(left.filter((each) => matches(each, wanted)))
@@ -33,8 +33,8 @@ test('a topic finds exactly the stored filters that match it', () => {
   )
 })
 
-test('a filter finds exactly the stored topics that it matches', () => {
-  fc.assert(
+test('a filter finds exactly the stored topics that it matches', async () => {
+  await fc.assert(
     fc.property(fc.array(topic, { maxLength: 30 }), fc.array(topic), filter, (added, deleted, wanted) => {
       const { tree, left } = treeOf(added, deleted)
       expect(tree.matchingFilter(wanted).sort()).toEqual(left.filter((each) => matches(wanted, each)))
@@ -42,9 +42,9 @@ test('a filter finds exactly the stored topics that it matches', () => {
   )
 })
 
-test('entries are found after any additions and deletions, also if one is the prefix of another', () => {
+test('entries are found after any additions and deletions, also if one is the prefix of another', async () => {
   const path = fc.array(fc.constantFrom('a', 'ab', ''), { minLength: 1, maxLength: 4 }).map((each) => each.join('/'))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(path, fc.boolean()), { size: 'max', maxLength: 30 }), (changes) => {
       const [tree, model] = [new TopicTree<string>(), new Set<string>()]
       for (const [each, isAdded] of changes) {

@@ -69,9 +69,9 @@ function problemsOf(metadata) {
   return problems
 }
 
-test('SITE-1, SITE-2: after any commands only primary members are replicas, and covered queues have a standby', () => {
+test('SITE-1, SITE-2: after any commands only primary members are replicas, and covered queues have a standby', async () => {
   let siteChanges = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('default', 'west'), steps, (siteOfMole, history) => {
       const replica = twoSites(siteOfMole)
       for (const step of history) {

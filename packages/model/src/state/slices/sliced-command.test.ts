@@ -68,7 +68,7 @@ function lengthPolicy(kind, length) {
   return { kind, vhost, name: 'length', pattern: '[135]', applyTo: 'queues', priority: 1, definition }
 }
 
-test('SLICED-1: bounded slices give the events and the state of the whole command', () => {
+test('SLICED-1: bounded slices give the events and the state of the whole command', async () => {
   const anyStep = fc.tuple(fc.constantFrom(...COMMANDS), fc.constantFrom(...NODES), fc.integer({ min: 1, max: 9 }))
   const property = fc.property(fc.array(anyStep, { minLength: 8 }), (steps) => {
     const [whole, sliced] = [populated(), populated()]
@@ -82,7 +82,7 @@ test('SLICED-1: bounded slices give the events and the state of the whole comman
       expect(sliced.metadata.hash()).toBe(whole.metadata.hash())
     }
   })
-  fc.assert(property, { numRuns: 25 })
+  await fc.assert(property, { numRuns: 25 })
 })
 
 test('SLICED-3: only the last slice advances the applied index', () => {

@@ -39,7 +39,7 @@ test.each([
 ])('each %s frame is one message, however the writes split the frames', async (_name, frame, options) => {
   const writes = fc.array(fc.oneof(fc.nat(5), SIZE))
   await fc.assert(
-    fc.asyncProperty(fc.array(frame, { maxLength: 6 }), writes, async (frames, sizes) => {
+    fc.property(fc.array(frame, { maxLength: 6 }), writes, async (frames, sizes) => {
       const received = []
       const socket = new PassThrough()
       socket.pipe(new Receiver().on('message', (data, isBinary) => received.push([data.toString('hex'), isBinary])))

@@ -38,16 +38,16 @@ const fields = {
   arguments: fc.array(fc.record({ name: fc.string({ maxLength: 20 }), value: fc.constant({ type: 'void' as const }) })),
 }
 
-test('a consume record reads as it was written', () => {
-  fc.assert(
+test('a consume record reads as it was written', async () => {
+  await fc.assert(
     fc.property(fc.record({ consumerId: fc.nat(), ...fields }), (record) => {
       expect(readConsume(written((writer) => writeConsume(record, writer)))).toEqual(record)
     }),
   )
 })
 
-test('consumer facts read as they were written', () => {
-  fc.assert(
+test('consumer facts read as they were written', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.record({ active: fc.boolean(), ...fields })), (facts) => {
       expect(readConsumerFacts(written((writer) => writeConsumerFacts(facts, writer)))).toEqual(facts)
     }),
@@ -114,13 +114,13 @@ function readBatches(batches: readonly Buffer[]): { kind: number; body: Buffer }
   return records
 }
 
-test('records of any size come out of their batches as they went in', () => {
+test('records of any size come out of their batches as they went in', async () => {
   const size = fc.oneof(
     fc.nat(200),
     fc.integer({ min: 65_500, max: 65_600 }),
     fc.integer({ min: 100_000, max: 400_000 }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.record({ bytes: size, seal: fc.boolean() }), { maxLength: 30 }), (steps) => {
       const batches: Buffer[] = []
       const writer = new BatchWriter(new BufferPool(), (batch) => batches.push(batch.subarray(LANE_PREFIX_BYTES)))

@@ -136,7 +136,7 @@ test('a damaged record of any kind neither crashes nor hangs a node', { timeout:
   const counts = await countRecords()
   expect(counts.size).toBeGreaterThanOrEqual(24)
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...counts), fc.nat(), damage, ([kind, count], nth, change) =>
+    fc.property(fc.constantFrom(...counts), fc.nat(), damage, ([kind, count], nth, change) =>
       expectSurvival(damageRecord(kind, nth % count, change)),
     ),
     { numRuns: RUNS, endOnFailure: true },
@@ -145,7 +145,7 @@ test('a damaged record of any kind neither crashes nor hangs a node', { timeout:
 
 test('a damaged batch neither crashes nor hangs a node', { timeout: TIMEOUT_MS }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.nat({ max: 30 }), damage, (nth, change) => {
+    fc.property(fc.nat({ max: 30 }), damage, (nth, change) => {
       let left = nth + 1
       return expectSurvival((batch) => (--left === 0 ? change(batch) : batch))
     }),

@@ -81,9 +81,9 @@ test.each([
   expect(lane.sent().map(asText)).toEqual(expected.map(asText))
 })
 
-test('answers read as they were written', () => {
+test('answers read as they were written', async () => {
   const sequences = fc.uniqueArray(fc.integer({ min: 1, max: 2 ** 45 }), { minLength: 1, maxLength: 50 })
-  fc.assert(
+  await fc.assert(
     fc.property(sequences, fc.boolean(), (all, isFailed) => {
       const ranges = new SettleRanges()
       for (const sequence of all) ranges.add(sequence)
@@ -99,7 +99,7 @@ test('answers read as they were written', () => {
   )
 })
 
-test('a mirror reads of its leader which publishes it has', () => {
+test('a mirror reads of its leader which publishes it has', async () => {
   const producers = fc.array(
     fc.record({
       node: fc.string({ maxLength: 30 }),
@@ -108,7 +108,7 @@ test('a mirror reads of its leader which publishes it has', () => {
     }),
     { maxLength: 8 },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(producers, (all) => {
       const table = new ProducerTable(5)
       for (const { node, incarnation, sequences } of all) {

@@ -23,8 +23,8 @@ interface Known {
   firstEpoch: number
 }
 
-test('what is kept is what a map of objects would keep, whatever settles when', () => {
-  fc.assert(
+test('what is kept is what a map of objects would keep, whatever settles when', async () => {
+  await fc.assert(
     fc.property(steps, (run) => {
       const kept = new UnconfirmedPublishes(new SlabPool(new BufferPool()))
       const known = new Map<number, Known>()
