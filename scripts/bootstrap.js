@@ -1,10 +1,10 @@
 // The entry point of every npm script, in plain JavaScript for Node 18 or newer. It installs missing packages,
-// generates the protobuf code, and then hands over to Node 24 from node_modules.
+// generates the protobuf code, and then hands over to Node 26 from node_modules.
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { generateProto } from './generate/generate-proto.js'
-import { hasNode, root, runOnNode24 } from './with-node-24.js'
+import { hasNode, root, runOnRequiredNode } from './with-node.js'
 
 const [file, ...rest] = process.argv.slice(2)
 
@@ -15,7 +15,7 @@ if (file === undefined || !existsSync(join(root, file))) {
 if (!isInstalled()) install()
 generateProto()
 process.chdir(root)
-runOnNode24([join(root, file), ...rest])
+runOnRequiredNode([join(root, file), ...rest])
 
 function isInstalled() {
   const lock = join(root, 'package-lock.json')
@@ -40,7 +40,7 @@ function install() {
   // This leaves the lock file unchanged. `npm ci` would reject a lock file that lacks the optional packages of
   // platforms that a registry does not carry.
   const flags = ['--no-save', '--include=dev', '--include=optional', '--no-audit', '--no-fund', '--loglevel=error']
-  const preload = `--require ${JSON.stringify(join(root, 'scripts', 'package', 'report-node-24.cjs'))}`
+  const preload = `--require ${JSON.stringify(join(root, 'scripts', 'package', 'report-packaged-node.cjs'))}`
   // npm must run on the machine's Node.js, not on the one in node_modules: Debian's npm finds its modules only there.
   const path = (process.env.PATH ?? '')
     .split(delimiter)

@@ -50,11 +50,6 @@ const PROTOCOL_IMPORT = {
 const FLAG_QUESTION = /\bfeatureFlags\.(?:has|includes)\((?:'|[A-Z])/
 /** The field means something only together with others, which `memberState` combines. */
 const MEMBER_FIELD = { use: /\.mayReturn\b(?!\()/, allowedIn: /^packages\/model\/src\/(?:recovery|encoding)\// }
-/** An embedded broker may run on Node.js 20, which lacks these functions of the compiler's library. */
-const AFTER_NODE_20 = {
-  use: /\b(?:(?:Map|Object)\.groupBy|Promise\.withResolvers)(?=[(<])/,
-  allowedIn: /^packages\/console\//,
-}
 /** The source of the product, in which a class name has one meaning. */
 const PRODUCT_SOURCE = /^packages\/(?!sim\/|fakes\/|testkit\/)[^/]+\/src\/(?!.*\.(?:test|arbitrary)\.ts$)/
 const EXPORTED_CLASS = /^export (?:abstract )?class (\w+)/gm
@@ -132,9 +127,6 @@ function checkSource(file: string): void {
   if (PRODUCT_SOURCE.test(file) && !MEMBER_FIELD.allowedIn.test(file) && MEMBER_FIELD.use.test(text))
     problems.push(`${file}: reads a member's mayReturn; use member-state.ts in model`)
   problems.push(...copyFieldReads(file, text))
-  const tooNew = AFTER_NODE_20.allowedIn.test(file) ? undefined : AFTER_NODE_20.use.exec(text)?.[0]
-  if (PRODUCT_SOURCE.test(file) && tooNew !== undefined)
-    problems.push(`${file}: calls ${tooNew}, which an embedded broker lacks on Node.js 20`)
   if (PRODUCT_SOURCE.test(file)) problems.push(...oldReleaseMentions(file, text))
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)
   const isCharged = PRODUCT_SOURCE.test(file) && CHARGED_PACKAGES.includes(file.split('/')[1] ?? '')

@@ -31,7 +31,7 @@ jobs:
         job: [unit, simulator, regressions, processes, packages, deployments, soak]
     # The steps need Debian's packages, namespaces and cgroups. Overlay mounts cannot be nested, so /tmp is a volume.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init --cgroupns=host --shm-size=1g
       volumes: [/tmp]
     steps:

@@ -1,6 +1,6 @@
 # One node, with the entry point, variables, directories, ports and program names of RabbitMQ's image. Run in the clone:
 #   docker build -f deploy/container/Dockerfile -t warren .
-ARG NODE_IMAGE=node:24-bookworm-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 
 FROM ${NODE_IMAGE} AS package
 WORKDIR /source

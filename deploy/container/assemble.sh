@@ -1,5 +1,5 @@
 #!/bin/sh
-# assemble.sh FOLDER [DIST]: copies the files that Warren needs on Node 24, with the locked production dependencies.
+# assemble.sh FOLDER [DIST]: copies the files that Warren needs on Node 26, with the locked production dependencies.
 # DIST is the bundle. The default is dist/, which `npm ci` builds in the clone.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -7,7 +7,7 @@ to=$1
 mkdir -p "$to/scripts" "$to/bin"
 cp -r "${2:-dist}" "$to/dist"
 cp package.json package-lock.json LICENSE "$to"
-cp scripts/with-node-24.js scripts/end-with-starter.js "$to/scripts"
+cp scripts/with-node.js scripts/end-with-starter.js "$to/scripts"
 # npm checks the lock file against the workspace manifests. The packages' code is bundled in dist/.
 for manifest in packages/*/package.json; do
   mkdir -p "$to/$(dirname "$manifest")"

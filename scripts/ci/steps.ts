@@ -9,7 +9,7 @@ const SEEDS_PER_COMMIT = 20
 const SEED_SECONDS = 90
 /** Shards of a few minutes let the rotation fill the remaining time. */
 const PROCESS_SHARDS = 6
-const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node-24.js']
+const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node.js']
 const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
 const FORMATION_FILES = [
   'packages/server/src/lifecycle/formation/',

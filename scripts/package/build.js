@@ -16,7 +16,7 @@ const dist = process.argv[2] ?? join(root, 'dist')
 const withDependencies = process.argv[3] === '--with-dependencies'
 const PROGRAMS = { warren: 'server', ctl: 'ctl', 'warren-perf': 'perf' }
 /** The oldest Node that must run the bundle. */
-const TARGET = 'node20'
+const TARGET = 'node26'
 /** Importing `node:http` also loads Node's WebSocket client, which takes time and memory. Requiring it does not. */
 const REQUIRE_HTTP = {
   name: 'require-http',
@@ -32,7 +32,8 @@ const PLAIN_MEMBERS = {
 // A clone needs this code even if it is installed without the bundler.
 generateProto()
 const bundler = await import('rolldown').catch((error) => {
-  if (existsSync(join(root, 'node_modules', 'rolldown')) && !process.env.WARREN_BUILD_RETRY && buildOnNode24()) return
+  if (existsSync(join(root, 'node_modules', 'rolldown')) && !process.env.WARREN_BUILD_RETRY && buildOnRequiredNode())
+    return
   if (process.env.npm_command === 'pack') throw error
   console.log(`dist/ is not built (${error.message}); a clone runs without it`)
 })
@@ -46,7 +47,7 @@ if (bundler !== undefined) {
 }
 
 /** The bundler does not load on Node.js before 20.19, where npm also skips its native code. Returns true on success. */
-function buildOnNode24() {
+function buildOnRequiredNode() {
   // The bootstrap may run `npm install`, which runs this file again and inherits the options of the outer npm.
   const env = { ...process.env, WARREN_BUILD_RETRY: '1', npm_config_global: 'false' }
   const args = [join(root, 'scripts', 'bootstrap.js'), 'scripts/package/build.js', ...process.argv.slice(2)]

@@ -1,10 +1,10 @@
 // Runs the README's two commands in a fresh copy of this clone, on Node.js and npm from conda-forge. With several
 // versions, the same copy moves from one to the next, as when a user changes version.
-//   npm run soak -- node-versions [VERSION...]      The default is the oldest version that package.json allows.
+//   npm run soak -- node-versions [VERSION...]      The default is the oldest version that the bootstrap accepts.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { freePortRange } from '@warren/testkit/nodes'
@@ -16,10 +16,10 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const COMMAND_MS = 600_000
 /** Three each for AMQP, HTTP and the cluster, and three for metrics, which begin 20 above those for HTTP. */
 const PORTS = 26
+const OLDEST_VERSION = '18'
 const SMALL_TEST = 'scripts/package/dependencies.test.ts'
 
-const { engines } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { engines: { node: string } }
-const versions = process.argv.length > 2 ? process.argv.slice(2) : [engines.node.replace('>=', '')]
+const versions = process.argv.length > 2 ? process.argv.slice(2) : [OLDEST_VERSION]
 if (!versions.every((version) => /^\d+(?:\.\d+){0,2}$/.test(version))) stop(USAGE)
 
 const clone = mkdtempSync(join(tmpdir(), 'warren-clone-'))

@@ -10,7 +10,7 @@ import { moveQueues, pagedKills } from '@warren/testkit/workloads'
 import { cutZones } from '@warren/testkit/zones'
 import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
 import { runPlantedFaults } from '../planted-faults/run-planted-faults.ts'
-import { root, runOnNode24 } from '../with-node-24.js'
+import { root, runOnRequiredNode } from '../with-node.js'
 import { killAgedNodes } from './aged/aged-kills.ts'
 import { sendBursts } from './bursts.ts'
 import { churn } from './churn/churn.ts'
@@ -119,13 +119,13 @@ const RUNS: Readonly<Record<string, Run>> = {
   sim: {
     syntax: '[OPTION...]',
     purpose: 'the simulator over many seeds',
-    start: (args) => runOnNode24([...heapFlags(), join(root, 'packages/sim/src/main.ts'), ...args]),
+    start: (args) => runOnRequiredNode([...heapFlags(), join(root, 'packages/sim/src/main.ts'), ...args]),
   },
   differential: program('scripts/differential/main.ts', 'seeded client scripts compared with the last release'),
   costs: {
     syntax: '[--record] [SHAPE...]',
     purpose: 'the counted cost of a message must not rise by more than 10 %',
-    start: (args) => runOnNode24([...heapFlags(), ...REPEATABLE_HEAP, join(root, 'test/costs/main.ts'), ...args]),
+    start: (args) => runOnRequiredNode([...heapFlags(), ...REPEATABLE_HEAP, join(root, 'test/costs/main.ts'), ...args]),
   },
   partitions: program('scripts/partitions/main.ts', 'network partitions of real processes (Linux, root)'),
   zones: {
@@ -234,7 +234,7 @@ function counted(syntax: string, defaultCount: number, purpose: string, run: (nu
 
 /** A run that is a program with a command line of its own. */
 function program(file: string, purpose: string, syntax = '[OPTION...]'): Run {
-  return { syntax, purpose, start: (args) => runOnNode24([join(root, file), ...args]) }
+  return { syntax, purpose, start: (args) => runOnRequiredNode([join(root, file), ...args]) }
 }
 
 async function sendInputs({ count, seed }: Numbers): Promise<void> {

@@ -9,8 +9,8 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const LAUNCH = `
-  import { runOnNode24 } from './scripts/with-node-24.js'
-  runOnNode24(['packages/server/src/main.ts', ...process.argv.slice(1)])`
+  import { runOnRequiredNode } from './scripts/with-node.js'
+  runOnRequiredNode(['packages/server/src/main.ts', ...process.argv.slice(1)])`
 const LAUNCHER = [process.execPath, '--input-type=module', '-e', LAUNCH, '--']
 const NPX = ['npm', 'exec', '--offline', '--', 'warren']
 

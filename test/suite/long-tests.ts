@@ -271,5 +271,5 @@ export const LONG: readonly string[] = [
   'scripts/docs/product-words.test.ts',
   'scripts/mutations/mutation.test.ts',
   'scripts/planted-faults/planted-fault.test.ts',
-  'scripts/with-node-24.test.ts',
+  'scripts/with-node.test.ts',
 ]

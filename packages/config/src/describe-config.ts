@@ -1,5 +1,4 @@
 /** The effective configuration by key, for `ctl environment`. */
-import { grouped } from '@warren/kernel'
 import type { Json } from '@warren/rpc'
 import { describePartitionHandling } from './cluster/partition-settings.ts'
 import type { Config } from './load-config.ts'
@@ -56,7 +55,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   if (config.vhostsMax !== undefined) described['vhost_max'] = config.vhostsMax
   for (const [scope, level] of Object.entries(config.scopeLevels)) described[`log.${scope}.level`] = level
   if (config.tracing !== undefined) described['otlp.endpoint'] = config.tracing.shownAddress
-  for (const [setting, listeners] of grouped(
+  for (const [setting, listeners] of Map.groupBy(
     config.pluginListeners.filter(({ isNamed }) => isNamed),
     (one) => one.setting,
   ))

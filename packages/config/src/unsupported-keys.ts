@@ -2,7 +2,6 @@
  * Decides what happens to RabbitMQ settings that Warren does not implement. Most only cause a warning. The node refuses
  * to start if ignoring one would admit a client that RabbitMQ refuses, or would lift a limit.
  */
-import { grouped } from '@warren/kernel'
 import type { Config } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
 import { uses } from './login/backend-settings.ts'
@@ -161,7 +160,7 @@ export function reportUnsupported(
       if (problem !== undefined) pluginRefusals.set(plugin, problem)
     }
   }
-  for (const [instead, group] of grouped(names.keys(), (name) => names.get(name))) {
+  for (const [instead, group] of Map.groupBy(names.keys(), (name) => names.get(name))) {
     if (instead !== undefined) findings.warnings.push(`RabbitMQ settings not applied: ${group.join(', ')}. ${instead}`)
     else findings.warnings.push(`RabbitMQ settings without effect on Warren: ${summarised(group).join(', ')}`)
   }
@@ -186,6 +185,8 @@ function isInUse(config: Config, key: string): boolean {
 
 /** Shortens more than three keys with the same first name to `mqtt.* (12)`. */
 function summarised(keys: Iterable<string>): readonly string[] {
-  const groups = grouped(keys, (key) => (key.startsWith('rabbit.') ? key.split('.', 2).join('.') : key.split('.')[0]))
+  const groups = Map.groupBy(keys, (key) =>
+    key.startsWith('rabbit.') ? key.split('.', 2).join('.') : key.split('.')[0],
+  )
   return [...groups].flatMap(([group, members]) => (members.length > 3 ? [`${group}.* (${members.length})`] : members))
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Plain JavaScript: whichever Node runs this, the program itself runs on Node 24 or newer.
+// Plain JavaScript: whichever Node runs this, the program itself runs on Node 26 or newer.
 import { basename } from 'node:path'
-import { runProgram } from '../../../scripts/with-node-24.js'
+import { runProgram } from '../../../scripts/with-node.js'
 
 // Called by the name of one of RabbitMQ's programs, as a link to this file, it behaves as that one.
 const name = basename(process.argv[1] ?? '')

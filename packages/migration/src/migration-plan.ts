@@ -1,7 +1,7 @@
 /** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
 
 import { mayAccess, type Principal, whenSettled } from '@warren/auth'
-import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Access, compilePattern, type Metadata } from '@warren/model'
 import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
 import { lastingQueues } from './carrying/carried-queue.ts'
@@ -389,7 +389,7 @@ function rabbitmqAccessObstacles(
 ): readonly string[] {
   const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
   const newVhosts = new Set(sectionOf(returned, 'vhosts').map(({ name }) => name))
-  return [...grouped(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
+  return [...Map.groupBy(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
     const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
     const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
       compilePattern(String(granted?.[access] || '^$'))
@@ -435,7 +435,7 @@ function obstaclesOnWarren(
   moved: readonly NamedQueue[],
   mayIn: (vhost: VhostName) => MayAccess,
 ): readonly string[] {
-  return [...grouped(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
+  return [...Map.groupBy(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
     if (metadata.vhost(vhost) === undefined) return []
     const may = mayIn(vhost)
     const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined

@@ -1,6 +1,6 @@
 /** The progress of a migration: queue by queue, and what remains on the source broker. */
 
-import { fail, grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { isDelayQueue, isStream } from '@warren/model'
 import { gatherRows, listShovels, messagesIn, type Place, queueNumbers, type Row } from '@warren/operations'
 import {
@@ -196,7 +196,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
     if (count > 0) left.push(`${count} ${count === 1 ? 'message' : 'messages'} ${text}: ${namesOf(found)}`)
   }
   const inRetryDelay = (queue: MigratedQueue): number => (goal === 'here' ? 0 : queue.messages_delayed_on_warren)
-  const byReason = grouped(
+  const byReason = Map.groupBy(
     queues.filter(({ name }) => name !== UNROUTED),
     (queue) => whyNotMoved(queue, goal),
   )
@@ -225,7 +225,7 @@ function remainingOfStreams(streams: readonly MigratedStream[]): readonly string
     if (remaining > 0) return 'streams with messages that are not copied yet'
     return pending.length > 0 ? 'streams with stored offsets that are not translated yet' : ''
   }
-  return [...grouped(streams, reasonOf)].flatMap(([reason, some]) =>
+  return [...Map.groupBy(streams, reasonOf)].flatMap(([reason, some]) =>
     reason === '' ? [] : `${reason}: ${namesOf(some)}`,
   )
 }

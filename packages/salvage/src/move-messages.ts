@@ -7,7 +7,7 @@
  * one step are saved twice.
  */
 import { withoutReceivedFrom } from '@warren/broker'
-import { grouped, type Position, type QueueUid } from '@warren/kernel'
+import type { Position, QueueUid } from '@warren/kernel'
 import type { RecoveredQueue, RecoveredQueues } from '@warren/storage'
 import { forgetProducers, offsetOf, settle } from './drop-from-log.ts'
 import { type FileDependencies, type QueueFacts, saveMessages } from './files/write-salvage-files.ts'
@@ -62,7 +62,7 @@ export async function moveMessages(
   }
 
   const existing = await store.titles(prefix)
-  const bySegment = grouped(
+  const bySegment = Map.groupBy(
     [...moves.values()].flatMap((move) => partsOf(dependencies, move)),
     ({ segmentId }) => segmentId,
   )

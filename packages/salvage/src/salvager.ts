@@ -17,7 +17,7 @@
  * SALVAGE-7 The files of one queue and lost history are republished in order, except that a damaged one delays no other.
  */
 import { answerPeers } from '@warren/cluster'
-import { errorMessage, fail, grouped, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
+import { errorMessage, fail, ok, type QueueUid, type Result, type Timer } from '@warren/kernel'
 import type { MetadataEvent } from '@warren/model'
 import { serveClearedHorizon } from './copies/cleared-horizon.ts'
 import type { CopySource } from './copies/copy-registry.ts'
@@ -348,7 +348,7 @@ export class Salvager implements CopySource {
       tracked.entry = { title, facts: { ...facts, vhost, queue, isUnchanged, limits } }
       tracked.waitMs = WAIT_MS_MIN
     }
-    this.#byQueue = grouped([...this.#tracked], ({ entry: { facts } }) => keyOf(facts.vhost, facts.queue))
+    this.#byQueue = Map.groupBy([...this.#tracked], ({ entry: { facts } }) => keyOf(facts.vhost, facts.queue))
   }
 
   /** SALVAGE-4. The file stays, and each further failure doubles the wait. */

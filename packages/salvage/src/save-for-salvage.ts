@@ -15,7 +15,7 @@
  */
 
 import { NOTES } from '@warren/broker'
-import { assert, type Disk, DiskFullError, grouped, type Log, type NodeId, type QueueUid } from '@warren/kernel'
+import { assert, type Disk, DiskFullError, type Log, type NodeId, type QueueUid } from '@warren/kernel'
 import { type Metadata, type QueueRecord, wasInSync } from '@warren/model'
 import { IndexRuns } from '@warren/queue'
 import type { LogPosition } from '@warren/recovery'
@@ -258,7 +258,7 @@ function otherLeadersOf({
   self,
 }: SaveForSalvageOptions): readonly [NodeId, readonly QueueUid[]][] {
   const queues = [...recovered].flatMap(([uid, { indexes }]) => (indexes.length > 0 && metadata.queueByUid(uid)) || [])
-  const byLeader = grouped(queues, ({ leader }) => leader)
+  const byLeader = Map.groupBy(queues, ({ leader }) => leader)
   byLeader.delete(self)
   return Array.from(byLeader, ([leader, led]) => [leader, led.map(({ uid }) => uid)])
 }

@@ -1,6 +1,5 @@
-// Large messages over TLS and WebSocket, against an embedded cluster. The broker runs on the Node of the tests, and also
-// on the Node that started npm, unless that one is too old for an embedded broker.
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+// Large messages over TLS and WebSocket, against an embedded cluster.
+import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -20,7 +19,6 @@ import { WebSocket } from 'ws'
 
 const MIB = 1024 * 1024
 const BODIES = [randomBytes(MIB), randomBytes(20 * MIB)]
-const EMBEDDED_NODE_MIN = '20.18.0'
 const EMBEDDED = `
 const { startBroker } = await import(process.argv[1])
 const broker = await startBroker(JSON.parse(process.argv[2]))
@@ -51,14 +49,7 @@ function settings() {
   }
 }
 
-function nodeBinaries(): string[] {
-  const npmNode = process.env['npm_node_execpath'] ?? process.execPath
-  const version = execFileSync(npmNode, ['-p', 'process.versions.node'], { encoding: 'utf8' }).trim()
-  const isSupported = version.localeCompare(EMBEDDED_NODE_MIN, 'en', { numeric: true }) >= 0
-  return isSupported && version !== process.versions.node ? [process.execPath, npmNode] : [process.execPath]
-}
-
-// The dependencies must work on the older Node as they are installed, without the bundler's translation.
+// The dependencies must work as they are installed, without the bundler's translation.
 let dist: string
 beforeAll(() => {
   const bundle = buildBundle({ isAsShipped: true })
@@ -66,7 +57,7 @@ beforeAll(() => {
   return bundle.remove
 })
 
-describe.each(nodeBinaries())('%s', (node) => {
+describe('an embedded cluster', () => {
   let child: ChildProcess
   let nodes: BrokerNode[]
   let port: (protocol: string) => number
@@ -77,7 +68,7 @@ describe.each(nodeBinaries())('%s', (node) => {
     const protocols = ['mqtt', 'web-amqp', 'web-mqtt', 'web-stomp']
     const directory = join(authority.folder, randomBytes(4).toString('hex'))
     const options = JSON.stringify({ nodes: 2, http: true, directory, protocols, settings: settings() })
-    child = spawn(node, ['--input-type=module', '-e', EMBEDDED, bundle, options], {
+    child = spawn(process.execPath, ['--input-type=module', '-e', EMBEDDED, bundle, options], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
     const { value: line } = await createInterface(child.stdout)[Symbol.asyncIterator]().next()

@@ -1,6 +1,6 @@
 /** The snapshots of all nodes for one backup. `NodeSnapshot` in the broker has the invariants. */
 
-import { grouped, type NodeId, type QueueUid, type Timer } from '@warren/kernel'
+import type { NodeId, QueueUid, Timer } from '@warren/kernel'
 import { COMMIT_QUEUE, isStream, type QueueRecord } from '@warren/model'
 import { listed, queueLabel, UnavailableError } from '../backup-error.ts'
 import { SNAPSHOT_LEASE_MS } from '../node/backup-service.ts'
@@ -74,7 +74,7 @@ export class ClusterSnapshot {
       const answer = isOpen ? await cluster.service.ask(leader, 'awaitReleases', { uid }) : undefined
       if (answer?.kind !== 'answered') this.unreleased.push(commits)
     })
-    const queues = grouped(
+    const queues = Map.groupBy(
       reachable.filter((queue) => !isStream(queue)),
       ({ leader }) => leader,
     )

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { parseJson, parseTrustedJson, stringifyJson } from './exact-json.ts'
 
 test('64-bit integers keep their digits in both directions', () => {
@@ -72,14 +72,6 @@ test('after any one edit of a document, the scan and JSON.parse agree on its syn
       }
     }
   }
-})
-
-test('without the JSON support of Node.js 22, a large integer is refused instead of rounded', () => {
-  const rawJson = Object.getOwnPropertyDescriptor(JSON, 'rawJSON') ?? {}
-  Reflect.deleteProperty(JSON, 'rawJSON')
-  onTestFinished(() => void Object.defineProperty(JSON, 'rawJSON', rawJson))
-  expect(parseJson('[9007199254740993]')).toMatchObject({ error: { kind: 'badNumber', column: 2 } })
-  expect(stringifyJson([9007199254740993n])).toBe('["9007199254740993"]')
 })
 
 test('a document with a large integer otherwise has the value that JSON.parse gives', () => {

@@ -24,7 +24,7 @@ const LONG_DIGIT_RUN = /\d{16}/
  * a double, and integers beyond 64 bits that a double would round. `__proto__` is an ordinary key.
  */
 export function parseJson(text: string, limits: Partial<JsonLimits> = {}): Result<ExactJson, JsonProblem> {
-  const scan = scanJson(text, { ...JSON_LIMITS, ...limits }, rawJson() !== undefined)
+  const scan = scanJson(text, { ...JSON_LIMITS, ...limits })
   if (!scan.ok) return fail(scan.error)
   return ok(scan.value.hasLargeIntegers ? (buildJson(text, scan.value.longArrays) as ExactJson) : JSON.parse(text))
 }
@@ -55,15 +55,7 @@ function replaceInteger(_name: string, value: unknown): unknown {
   return typeof value === 'bigint' ? exactJsonInteger(value) : value
 }
 
-/** A value that `JSON.stringify` writes with all the digits of the integer; before Node.js 22, as a string. */
+/** A value that `JSON.stringify` writes with all the digits of the integer. */
 export function exactJsonInteger(value: bigint): unknown {
-  return rawJson()?.(String(value)) ?? String(value)
-}
-
-/**
- * An embedded broker may run on Node.js 20, which has neither JSON.rawJSON nor the source text in a reviver. There,
- * `parseJson` refuses integers beyond 2^53.
- */
-function rawJson(): ((text: string) => unknown) | undefined {
-  return Reflect.get(JSON, 'rawJSON') // TypeScript's library does not declare it yet.
+  return JSON.rawJSON(String(value))
 }

@@ -26,9 +26,8 @@ interface JsonScan {
   readonly longArrays: ReadonlyMap<number, number>
 }
 
-/** `isExact`: integers beyond 2^53 are allowed. */
-export function scanJson(text: string, limits: JsonLimits, isExact: boolean): Result<JsonScan, JsonProblem> {
-  const scanner = new Scanner(text, limits, isExact)
+export function scanJson(text: string, limits: JsonLimits): Result<JsonScan, JsonProblem> {
+  const scanner = new Scanner(text, limits)
   try {
     scanner.document()
     return ok(scanner)
@@ -87,13 +86,11 @@ class Scanner {
   readonly longArrays = new Map<number, number>()
   readonly #text: string
   readonly #limits: JsonLimits
-  readonly #isExact: boolean
   readonly #keys = new Set<string>()
   #values = 0
   #costly = 0
 
-  constructor(text: string, limits: JsonLimits, isExact: boolean) {
-    this.#isExact = isExact
+  constructor(text: string, limits: JsonLimits) {
     this.#text = text
     this.#limits = limits
   }
@@ -172,9 +169,7 @@ class Scanner {
     if (isLongInteger(source)) {
       this.#countCostly()
       this.hasLargeIntegers = true
-      if (this.#isExact) return
-      this.at = start
-      throw new ScanError('badNumber', 'JSON integer beyond 2^53 requires Node.js 22 or later')
+      return
     }
     // A double below 1e21 is written without an exponent. It is accepted when it is written back with the same digits.
     if (/[.eE]/.test(source) ? Number.isFinite(value) : String(value) === source) return

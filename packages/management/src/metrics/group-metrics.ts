@@ -6,7 +6,7 @@
  * except for the family that is being merged.
  */
 import { constants, deflateSync, inflateSync } from 'node:zlib'
-import { grouped, ITEM_US, itemsPerSlice } from '@warren/kernel'
+import { ITEM_US, itemsPerSlice } from '@warren/kernel'
 import { nextSlice } from '@warren/operations'
 import { type Gzipped, gzipChunks } from '../http/gzip-encoder.ts'
 
@@ -59,7 +59,7 @@ async function* mergedChunks(packed: readonly string[]): AsyncIterable<string> {
     (JSON.parse(text) as Family[]).filter(({ name }) => index === 0 || !OF_FIRST_NODE.test(name.replace(PREFIX, ''))),
   )
   const lines: string[] = []
-  for (const [name, families] of grouped(counted, (family) => family.name)) {
+  for (const [name, families] of Map.groupBy(counted, (family) => family.name)) {
     lines.push(families[0]?.comments ?? '')
     for (const [series, value] of await mergedValues(name, families)) {
       lines.push(`${series} ${value}\n`)

@@ -1,5 +1,4 @@
 /** Metrics of the streams that this node leads, of their consumer groups, and of this node's stream protocol clients. */
-import { grouped } from '@warren/kernel'
 import { groupLags, localStreamClients, type Place, queueNumbers } from '@warren/operations'
 import { familyLines, type Labels, labelText, metrics, type Subjects, tableLines } from './exposition.ts'
 
@@ -68,7 +67,7 @@ export async function streamLines(place: Place, options: StreamMetricsOptions): 
     merge: (one: Subject, other: Subject) => Subject,
   ): Subjects<Subject> =>
     Array.from(
-      grouped(all, ([labels]) => (isPerObject ? labelText(labels) : '')),
+      Map.groupBy(all, ([labels]) => (isPerObject ? labelText(labels) : '')),
       ([labels, some]) => ({
         labels,
         subject: some.map(([, subject]) => subject).reduce((one, other) => merge(one, other)),

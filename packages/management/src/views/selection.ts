@@ -1,6 +1,6 @@
 /** Applies the query parameters of lists: columns, sorting, paging and the name filter. */
 
-import { grouped, ITEM_US, stringifyJson } from '@warren/kernel'
+import { ITEM_US, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { inSlices } from '@warren/operations'
 import { badRequest } from '../http/http-error.ts'
@@ -97,7 +97,7 @@ export function isNamedColumn(query: URLSearchParams, name: string): boolean {
 }
 
 function columnsOf(paths: readonly (readonly string[])[]): Columns {
-  const inner = grouped(paths, ([name]) => name ?? '')
+  const inner = Map.groupBy(paths, ([name]) => name ?? '')
   const subpaths = [...inner].map(([name, own]) => [name, own.map((path) => path.slice(1))] as const)
   return new Map(
     subpaths.map(([name, own]) => [name, own.some((rest) => rest.length === 0) ? undefined : columnsOf(own)]),

@@ -1,5 +1,5 @@
 /** Visits the streams of a migration in turn, to copy them or to report how far they are. */
-import { errorMessage, grouped, type QueueName, type VhostName } from '@warren/kernel'
+import { errorMessage, type QueueName, type VhostName } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { type BrokerAddress, parseBrokerAddress } from '@warren/shovel'
 import type { RabbitmqApi, RabbitmqQueue } from '../rabbitmq/rabbitmq-api.ts'
@@ -68,7 +68,7 @@ export async function streamWarnings(record: MigrationRecord, rabbitmq: Rabbitmq
 /** Never rejects: each stream has its own `problem`. */
 export async function visitStreams(visit: Visit): Promise<readonly MigratedStream[]> {
   const found: MigratedStream[] = []
-  for (const [vhost, ofVhost] of grouped(copiedStreams(visit.record), (stream) => stream.vhost)) {
+  for (const [vhost, ofVhost] of Map.groupBy(copiedStreams(visit.record), (stream) => stream.vhost)) {
     let source: Promise<StreamSource> | undefined
     for (const { name } of ofVhost) {
       if (visit.mayCopy?.(vhost) === false) break

@@ -6,7 +6,7 @@
  * and for each auto-delete exchange one bound queue that is deleted and one that stays. The parts together delete the same
  * objects as the whole would. Only a free choice between nodes can differ, because it depends on the other queues.
  */
-import { grouped, present } from '@warren/kernel'
+import { present } from '@warren/kernel'
 import { exchangeBytes } from '../memory/definition-bytes.ts'
 import type { BindingNode, ExchangeNode, QueueNode } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
@@ -48,7 +48,7 @@ export function* dryRunFor(
   script: DryRunScript,
   decide: Decide,
 ): Generator<DryRunPart, void> {
-  for (const [vhost, records] of grouped(queues, (queue) => queue.vhost)) {
+  for (const [vhost, records] of Map.groupBy(queues, (queue) => queue.vhost)) {
     const topology = state.vhosts.get(vhost)
     const nodes = records.flatMap(({ uid }) => state.queuesByUid.get(uid) ?? [])
     if (topology !== undefined) yield run(copyWithQueues(state, topology, nodes), script, decide)

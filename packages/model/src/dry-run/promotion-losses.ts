@@ -4,7 +4,7 @@
  * DRYRUN-2 A real promotion reports these queues too, and must not wait for a dry run of all queues. Queues that have the
  * same replicas in the promoted site fare alike, so the commands are applied to one queue of each such group.
  */
-import { grouped, type NodeId } from '@warren/kernel'
+import type { NodeId } from '@warren/kernel'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SitesRecord } from '../schema/sites/site.ts'
@@ -43,7 +43,7 @@ export function promotionLosses(metadata: Metadata, node: NodeId, unreachable: r
   }
 
   const durable = [...metadata.queues()].filter((queue) => queue.durable && queue.exclusiveOwner === undefined)
-  const groups = grouped(durable, groupOf)
+  const groups = Map.groupBy(durable, groupOf)
   const samples = [...groups.values()].flatMap((group) => group.slice(0, 1))
   const parts = metadata.dryRun((copy) => promotion(copy, node, unreachable), samples)
   const outcomes = [...parts].flatMap(({ queues }) => queues)

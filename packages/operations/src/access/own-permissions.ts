@@ -1,6 +1,6 @@
 /** The caller's own permissions, from which the console hides forbidden actions. ctl has no user, and no such command. */
 import { mayAccess, mayEnter, type ResourceKind } from '@warren/auth'
-import { grouped, ok, present, type UserName, type VhostName } from '@warren/kernel'
+import { ok, present, type UserName, type VhostName } from '@warren/kernel'
 import type { Access, Metadata, TopicPermissionRecord } from '@warren/model'
 import { z } from 'zod'
 import { type ActionContext, defineAction } from '../registry/action.ts'
@@ -61,7 +61,7 @@ export const listOwnPermissions = defineAction({
 export function topicPatternsOf(metadata: Metadata, user: UserName): (vhost: VhostName) => readonly TopicPatterns[] {
   const own = [...metadata.topicPermissions()].filter((permission) => permission.user === user)
   own.sort((one, other) => (one.exchange < other.exchange ? -1 : 1))
-  const byVhost = grouped(own, ({ vhost }) => vhost)
+  const byVhost = Map.groupBy(own, ({ vhost }) => vhost)
   return (vhost) => (byVhost.get(vhost) ?? []).map(({ exchange, write, read }) => ({ exchange, write, read }))
 }
 

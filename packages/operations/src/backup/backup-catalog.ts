@@ -1,7 +1,7 @@
 /** The topology in the definitions of a backup, as far as a restore needs it to select and rename queues. */
 
 import type { BackupOutline, QueueAddress } from '@warren/backup'
-import { grouped, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Json, PARTITION_ORDER_ARGUMENT, SUPER_STREAM_ARGUMENT } from '@warren/model'
 import { parseDefinitions, sectionOf } from '../definitions/definition-document.ts'
 import { nextSlice } from '../node/activity.ts'
@@ -72,7 +72,7 @@ export function argumentOf({ arguments: table = null }: JsonObject, key: string)
 
 /** Adds to `exchanges`, a set of keys, every exchange from which one of them can be reached. */
 export function addUpstream(exchanges: Set<string>, routes: readonly Route[]): Set<string> {
-  const upstream = grouped(
+  const upstream = Map.groupBy(
     routes.filter(({ isToQueue }) => !isToQueue),
     keyOf,
   )

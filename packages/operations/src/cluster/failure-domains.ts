@@ -1,6 +1,6 @@
 /** Reports what the loss of each zone and of each machine would cost, given the nodes and replicas that run now. */
 
-import { grouped, type NodeId, type VhostName } from '@warren/kernel'
+import type { NodeId, VhostName } from '@warren/kernel'
 import {
   completeReplicas,
   isBelowMinimum,
@@ -92,7 +92,7 @@ interface Tally extends Pick<FailureDomain, 'kind' | 'name' | 'zone'> {
 function tallies(kind: FailureDomain['kind'], members: readonly MemberRecord[]): readonly Tally[] {
   const labelled = members.filter((member) => member[kind] !== undefined)
   // Machine names are local to their zone, and no label contains a space.
-  const groups = grouped(labelled, (member) => `${member.zone ?? ''} ${member[kind]}`)
+  const groups = Map.groupBy(labelled, (member) => `${member.zone ?? ''} ${member[kind]}`)
   return [...groups]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([, group]) => ({

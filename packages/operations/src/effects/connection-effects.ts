@@ -1,6 +1,6 @@
 /** The effects of closing connections: their exclusive queues end with them, and so may auto-delete queues. */
 import { mayAccess } from '@warren/auth'
-import { grouped, type QueueName, type UserName, type VhostName } from '@warren/kernel'
+import type { QueueName, UserName, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { gatherRows, listRows } from '../lists/clients.ts'
 import type { Place } from '../node/node-control.ts'
@@ -38,7 +38,7 @@ export async function closingEffects(
   reason: string,
   { countsQueues = true } = {},
 ): Promise<FoundEffects> {
-  const groups = [...grouped(closed, ({ user, vhost }) => JSON.stringify([user, vhost])).values()]
+  const groups = [...Map.groupBy(closed, ({ user, vhost }) => JSON.stringify([user, vhost])).values()]
   const connections = groups.flatMap((group) => {
     const names = group.map(({ name }) => name)
     return group.slice(0, 1).map(({ user, vhost }) => ({ user, vhost, names, reason }))
@@ -90,7 +90,7 @@ function abandonedQueues(
   consumers: readonly Consumer[],
   ends: (consumer: Consumer) => boolean,
 ): readonly QueueDeletion[] {
-  const byQueue = grouped(consumers, ({ vhost, queue }) => app.metadata.queue(vhost, queue))
+  const byQueue = Map.groupBy(consumers, ({ vhost, queue }) => app.metadata.queue(vhost, queue))
   return [...byQueue].flatMap(([queue, own]) => {
     const isAbandoned = queue?.autoDelete === true && own.every(ends)
     return isAbandoned ? [{ queue, cause: 'it is auto-delete, and loses its last consumer' }] : []
@@ -114,7 +114,7 @@ export async function revocationEffects(place: Place, { events, metadata }: Tria
     return record !== undefined && !mayAccess(metadata, record, { vhost, kind: 'queue', name: queue }, 'read')
   }
   const { consumers, isComplete } = await listConsumers(place)
-  const ended = grouped(consumers.filter(ends), ({ user, vhost, queue }) => JSON.stringify([user, vhost, queue]))
+  const ended = Map.groupBy(consumers.filter(ends), ({ user, vhost, queue }) => JSON.stringify([user, vhost, queue]))
   const objects = [...ended.values()].flatMap((group) =>
     group.slice(0, 1).map(({ user, vhost, queue: name }): ObjectEffect => {
       const reason = `user '${user}' may no longer read it, which ends ${group.length} of its consumers within seconds`

@@ -1,5 +1,5 @@
 /** The short texts in the released responses of `policy_preview` and of a change with `dry_run`, taken from the effects. */
-import { grouped, type NodeId } from '@warren/kernel'
+import type { NodeId } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { FoundEffects, MessageEffect } from '../registry/effects.ts'
 import { type QueueChange, settingTexts } from './setting-texts.ts'
@@ -12,7 +12,7 @@ const VERBS = { lost: 'drops', dead_lettered: 'dead-letters', retained: 'retains
 /** The effects must be those of one vhost. */
 export function previewTexts(metadata: Metadata, found: FoundEffects): (change: QueueChange) => PreviewTexts {
   const byQueue = <Entry extends Pick<MessageEffect, 'object'>>(entries: readonly Entry[] = []) =>
-    grouped(entries, ({ object }) => (object.kind === 'queue' ? object.name : undefined))
+    Map.groupBy(entries, ({ object }) => (object.kind === 'queue' ? object.name : undefined))
   const [messages, objects, unknown] = [byQueue(found.messages), byQueue(found.objects), byQueue(found.unknown)]
   const nameOf = (node: NodeId): string => metadata.member(node)?.name ?? node
   return (change) => {

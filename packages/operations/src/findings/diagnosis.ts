@@ -1,6 +1,6 @@
 /** Collects the findings of one queue or of the whole cluster, and mutes them. */
 
-import { grouped, ok, type VhostName } from '@warren/kernel'
+import { ok, type VhostName } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { NO_VHOST } from '@warren/shovel'
 import { z } from 'zod'
@@ -143,7 +143,7 @@ export async function clusterFindings(
     ...upstreamFindings(place.app.metadata).filter(({ object }) => 'vhost' in object && seesObject(object, sees)),
     ...replicas.ofPolicies,
   ])
-  const byMuted = grouped(found, mutedTest(place.app.metadata))
+  const byMuted = Map.groupBy(found, mutedTest(place.app.metadata))
   const unmuted = byMuted.get(false) ?? []
   // The nodes count what they omit in all vhosts.
   const byNodes = isWhole ? reported.reduce((sum, { facts }) => sum + Number(facts['omitted'] ?? 0), 0) : 0
@@ -175,7 +175,7 @@ function withOmitted(finding: Finding, omitted: number): Finding {
 export async function findingsByQueue(place: Place): Promise<(queue: QueueRecord) => readonly ListedFinding[]> {
   const members = membersOf(place)
   const keyOf = ({ vhost, name }: { readonly vhost?: string; readonly name: string }) => JSON.stringify([vhost, name])
-  const fromLeaders = grouped(
+  const fromLeaders = Map.groupBy(
     (await findingsOfNodes(place)).filter(({ object }) => object.kind === 'queue'),
     ({ object }) => keyOf(object),
   )
@@ -255,7 +255,7 @@ export const findingsOnNode = defineAction({
     const isMuted = mutedTest(place.app.metadata)
     const found = [...serviceFindings(place), ...(await ledQueueFindings(place.app))]
     // Muted findings have a limit of their own, so that they displace no others.
-    const groups = grouped(found, (one) => (isMuted(one) ? `muted ${one.type}` : one.type))
+    const groups = Map.groupBy(found, (one) => (isMuted(one) ? `muted ${one.type}` : one.type))
     const reported = [...groups].flatMap(([key, group]) =>
       key.startsWith('muted ') ? group.slice(0, QUEUES_MAX) : limited(group, QUEUES_MAX),
     )

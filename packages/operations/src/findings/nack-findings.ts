@@ -2,7 +2,7 @@
  * The finding about a queue or stream that nacks publishes. The nodes of the publishers derive it from their history of
  * refusals when they are asked, so it costs nothing per message.
  */
-import { CAUSES, grouped, present, type QueueName, type RefusalEntry, type VhostName } from '@warren/kernel'
+import { CAUSES, present, type QueueName, type RefusalEntry, type VhostName } from '@warren/kernel'
 import type { Place } from '../node/node-control.ts'
 import { type Finding, findingOf } from './finding.ts'
 
@@ -33,7 +33,7 @@ export function nackFindings({ app }: Place, wallMs = Date.now()): readonly Find
 /** Leaves one `publishes_nacked` for each queue, with the nacks of all publishers and the cause of the latest. */
 export function withMergedNacks(findings: readonly Finding[]): readonly Finding[] {
   const isNack = ({ type }: Finding): boolean => type === 'publishes_nacked'
-  const byQueue = grouped(findings.filter(isNack), ({ object }) => JSON.stringify(object))
+  const byQueue = Map.groupBy(findings.filter(isNack), ({ object }) => JSON.stringify(object))
   const merged = Array.from(byQueue.values(), (group): Finding => {
     const [latest] = group.toSorted(
       (one, other) => Number(other.facts['last_nack_at']) - Number(one.facts['last_nack_at']),

@@ -1,6 +1,5 @@
 /** The findings about a standby site, and about the messages that were kept after a promotion. */
 
-import { grouped } from '@warren/kernel'
 import type { AppControl } from '../node/node-control.ts'
 import { isPrimarySiteUnreachable, LAG_SECONDS_MAX, standbyFacts } from '../standby/standby-status.ts'
 import { type Finding, findingOf } from './finding.ts'
@@ -38,7 +37,7 @@ export async function keptFindingsOfCluster(app: AppControl): Promise<readonly F
   if (app.metadata.sites.promotions === 0) return []
   const list = await app.savedMessages.list()
   const kept = list.entries.filter(({ state }) => state === 'kept')
-  return [...grouped(kept, ({ node }) => node)].flatMap(([node, entries]) => {
+  return [...Map.groupBy(kept, ({ node }) => node)].flatMap(([node, entries]) => {
     const messages = entries.reduce((sum, entry) => sum + entry.messages, 0)
     return keptFindings(node, messages)
   })

@@ -2,7 +2,7 @@
  * The findings about workers with long jobs. The node of the worker's connection derives them when it is asked, from the
  * checks of the consumer timeout and from the history of refusals.
  */
-import { grouped, type QueueName, type RefusalEntry, type VhostName } from '@warren/kernel'
+import type { QueueName, RefusalEntry, VhostName } from '@warren/kernel'
 import type { Place } from '../node/node-control.ts'
 import { type Finding, findingOf } from './finding.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
@@ -24,7 +24,7 @@ export function workerFindings(place: Place, wallMs = Date.now()): readonly Find
 
 /** One finding for each queue, about the delivery with the least time left. */
 function timeoutFindings({ app, node }: Place, wallMs: number): readonly Finding[] {
-  const byQueue = grouped(app.clients.listLateDeliveries(), ({ queue }) => queue.uid)
+  const byQueue = Map.groupBy(app.clients.listLateDeliveries(), ({ queue }) => queue.uid)
   return [...byQueue.values()].map((deliveries) => {
     const { queue, timeoutMs, unackedMs, setting, user, channelName, consumerTag } = deliveries.reduce((one, other) =>
       other.timeoutMs - other.unackedMs < one.timeoutMs - one.unackedMs ? other : one,
@@ -47,7 +47,7 @@ function heartbeatFindings({ app, node }: Place, wallMs: number): readonly Findi
     ({ cause, queue, lastAtMs }) =>
       cause === 'missedHeartbeats' && queue !== '' && wallMs - lastAtMs <= LOSSES_WITHIN_MS,
   )
-  return [...grouped(recent, ({ vhost, queue }) => JSON.stringify([vhost, queue])).values()].flatMap((losses) => {
+  return [...Map.groupBy(recent, ({ vhost, queue }) => JSON.stringify([vhost, queue])).values()].flatMap((losses) => {
     const [first, last] = [losses[0], losses.at(-1)]
     if (first === undefined || last === undefined) return []
     if (wallMs - last.lastAtMs > LAST_LOSS_WITHIN_MS || separateLosses(losses) < LOSSES_MIN) return []

@@ -1,6 +1,6 @@
 /** Groups connections by client-provided name: `orders-worker-1` and `orders-worker-2` are one application. */
 
-import { grouped, ok } from '@warren/kernel'
+import { ok } from '@warren/kernel'
 import { z } from 'zod'
 import { defineAction, seesUser } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
@@ -60,7 +60,7 @@ export function applicationFacts({ name, user, connections }: Application): Appl
 
 /** Sorted by number of connections, descending. */
 export function applicationsOf(rows: readonly Row[]): readonly Application[] {
-  const groups = grouped(rows, (row) => JSON.stringify([applicationOfRow(row), row['user']]))
+  const groups = Map.groupBy(rows, (row) => JSON.stringify([applicationOfRow(row), row['user']]))
   const applications = Array.from(groups, ([key, connections]) => {
     const [name, user] = JSON.parse(key) as [string, string] // Encoded above.
     return { name, user, connections }

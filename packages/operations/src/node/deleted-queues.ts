@@ -1,5 +1,5 @@
 /** Names the queues that a command deletes in bulk or as a side effect, so that an operator can tell what was lost. */
-import { grouped, type Log } from '@warren/kernel'
+import type { Log } from '@warren/kernel'
 import { isMqttQueue, type MetadataEvent, MQTT_NODE_PREFIX, type QueueRecord, roleOf } from '@warren/model'
 
 export type DeletedQueue = Pick<QueueRecord, 'vhost' | 'name'>
@@ -13,7 +13,7 @@ export function deletedQueueText({ vhost, name }: DeletedQueue): string {
 
 /** Names every queue, in as many lines as that takes. */
 export function logDeletedQueues(log: Log | undefined, cause: string, deleted: readonly DeletedQueue[]): void {
-  for (const [vhost, inVhost] of grouped(deleted, (queue) => queue.vhost)) {
+  for (const [vhost, inVhost] of Map.groupBy(deleted, (queue) => queue.vhost)) {
     let queues: string[] = []
     let length = 0
     for (const [at, { name }] of inVhost.entries()) {
@@ -39,7 +39,7 @@ export function logDeletionEvents(log: Log, events: readonly MetadataEvent[]): v
     }
   }
   if (deleted.length === 0) return // The common case.
-  for (const [cause, queues] of grouped(deleted, (queue) => queue.cause)) logDeletedQueues(log, cause, queues)
+  for (const [cause, queues] of Map.groupBy(deleted, (queue) => queue.cause)) logDeletedQueues(log, cause, queues)
 }
 
 function causeOf({ queue, reason }: Extract<MetadataEvent, { kind: 'queueDeleted' }>): string | undefined {

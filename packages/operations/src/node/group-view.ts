@@ -5,7 +5,7 @@
  * figures of all its processes. Monitoring tools select by the name that they were given, and would miss the rest.
  * PROJECTION-2 Only Warren's own fields name an additional node. So do pids, which identify an object in its process.
  */
-import { grouped, type NodeId, type NodeName } from '@warren/kernel'
+import type { NodeId, NodeName } from '@warren/kernel'
 import { isMemberLive, type MemberRecord, type Metadata, nodeGroupOf, siblingsOf } from '@warren/model'
 import type { Place } from './node-control.ts'
 import type { DiskSnapshot, DiskWork, NodeSnapshot, NodeTotals } from './node-reports.ts'
@@ -42,7 +42,7 @@ export function byGroup<Item>(
 ): ReadonlyMap<NodeName, readonly Item[]> {
   const isAdditional = (item: Item): number => Number(memberOf(item).firstNode !== undefined)
   const sorted = [...items].sort((one, other) => isAdditional(one) - isAdditional(other))
-  return grouped(sorted, (item) => nodeGroupOf(memberOf(item)))
+  return Map.groupBy(sorted, (item) => nodeGroupOf(memberOf(item)))
 }
 
 /** A surplus node that is down does not count, because the group serves without it. */
@@ -72,7 +72,7 @@ export function groupPartitions({ app }: Pick<Place, 'app'>): ReadonlyMap<string
 
 /** One snapshot for each group whose first node has responded. */
 export function snapshotsOfGroups(roster: Roster, snapshots: readonly NodeSnapshot[]): readonly NodeSnapshot[] {
-  const groups = grouped(snapshots, ({ name }) => shownName(roster, name))
+  const groups = Map.groupBy(snapshots, ({ name }) => shownName(roster, name))
   return snapshots.flatMap((first) => {
     const additional = groups.get(first.name)?.filter((one) => one !== first)
     return additional === undefined ? [] : mergeSnapshots(first, additional)
@@ -102,7 +102,7 @@ export function mergeSnapshots(own: NodeSnapshot, siblings: readonly NodeSnapsho
     loopDelayMsBySecond: longest('loopDelayMsBySecond'),
     loopDelayCpuMsBySecond: longest('loopDelayCpuMsBySecond'),
     fileDescriptors: all.map((one) => one.fileDescriptors).reduce(addNumbers),
-    memoryUses: [...grouped(uses, ({ use }) => use).values()].map((same) => same.reduce(addNumbers)),
+    memoryUses: [...Map.groupBy(uses, ({ use }) => use).values()].map((same) => same.reduce(addNumbers)),
     memory: {
       totalBytes: sum(({ memory }) => memory.totalBytes),
       parts: own.memory.parts.map(([name]) => [name, partBytes(name)]),

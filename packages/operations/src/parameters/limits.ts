@@ -1,6 +1,6 @@
 /** Validates and stores the limits of vhosts and users, and sums their usage over all nodes. */
 
-import { fail, grouped, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
+import { fail, ok, type Result, stringifyJson, type VhostName } from '@warren/kernel'
 import {
   type Command,
   erlangTermOfJson,
@@ -178,7 +178,7 @@ async function limitUsages(place: Place, kind: LimitOwner['kind'], names: readon
   const { metadata } = place.app
   const query = { what: 'usage', columns: Object.keys(USAGE_COLUMNS) } as const
   const { rows, warnings } = await gatherRows(place, query)
-  const byName = grouped(
+  const byName = Map.groupBy(
     rows.filter((row) => row['kind'] === kind),
     ({ name }) => name,
   )

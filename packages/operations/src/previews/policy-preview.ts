@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { tableLookup } from '@warren/codec'
-import { grouped, ok, parseJson } from '@warren/kernel'
+import { ok, parseJson } from '@warren/kernel'
 import {
   type Command,
   isForQueueType,
@@ -129,7 +129,7 @@ async function policyEffects(
     const old = policy === undefined ? undefined : metadata.policy(vhost, policy)
     return policy !== one.policyAfter?.name || !isDeepStrictEqual(old?.definition, one.policyAfter?.definition)
   }
-  const groups = grouped([...queues, ...exchanges], isChanged)
+  const groups = Map.groupBy([...queues, ...exchanges], isChanged)
   const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
   const found = await effectsOfCommands(place, [command])

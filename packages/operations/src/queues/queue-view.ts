@@ -2,7 +2,7 @@
  * A queue's definition from the metadata together with the statistics from its leader, and values derived from them.
  */
 
-import { grouped, ITEM_US, itemsPerSlice, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { ITEM_US, itemsPerSlice, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   cannotForm,
   isBelowMinimum,
@@ -182,7 +182,7 @@ export async function queueNumbers(
   records: readonly QueueRecord[],
   options: { readonly contents: boolean; readonly warnings: string[] },
 ): Promise<QueueNumbers> {
-  const byLeader = grouped(records, ({ leader }) => leader)
+  const byLeader = Map.groupBy(records, ({ leader }) => leader)
   const found = new Map<QueueUid, StatisticsJson>()
   const ask = async (leader: NodeId, led: readonly QueueRecord[]): Promise<void> => {
     for (let at = 0; at < led.length; at += ASKED_AT_ONCE) {

@@ -1,5 +1,5 @@
 /** Moves replicas between the nodes of a node group: to even them out, or to empty the nodes that are about to be removed. */
-import { assertNever, grouped, type NodeId, ok, type QueueUid } from '@warren/kernel'
+import { assertNever, type NodeId, ok, type QueueUid } from '@warren/kernel'
 import {
   isPinned,
   type MemberRecord,
@@ -26,7 +26,7 @@ export async function balanceGroups(
   isSelected: (queue: QueueRecord) => boolean,
 ): Promise<Outcome<void>> {
   const { metadata } = context.app
-  for (const group of grouped(metadata.members(), nodeGroupOf).values()) {
+  for (const group of Map.groupBy(metadata.members(), nodeGroupOf).values()) {
     const open = openNodes(group)
     if (open.length < 2) continue
     const moved = await perform(context, await planMoves(metadata, { from: open, to: open }, isSelected))

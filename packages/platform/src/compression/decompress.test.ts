@@ -59,14 +59,17 @@ test('a Snappy literal whose length has its top bit set is refused', () => {
   expect(unpack(2, Buffer.from('08fcfaffffff00', 'hex'), 1, 8).error).toMatch(/a literal is out of bounds/)
 })
 
-test.each(CODECS.slice(1, 4))('%s restores random mixtures of literals and repetitions', async (_name, code, compress) => {
-  const piece = fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 400, size: 'max' }), fc.nat(30))
-  await fc.assert(
-    fc.property(fc.array(piece), (pieces) => {
-      const body = Buffer.concat(pieces.map(([bytes, times]) => Buffer.alloc(bytes.length * times, bytes)))
-      const plain = entryOf(Buffer.concat([body, body]))
-      expect(unpack(code, compress(plain), 1, plain.length).value.equals(plain)).toBe(true)
-    }),
-    { numRuns: 30 },
-  )
-})
+test.each(CODECS.slice(1, 4))(
+  '%s restores random mixtures of literals and repetitions',
+  async (_name, code, compress) => {
+    const piece = fc.tuple(fc.uint8Array({ minLength: 1, maxLength: 400, size: 'max' }), fc.nat(30))
+    await fc.assert(
+      fc.property(fc.array(piece), (pieces) => {
+        const body = Buffer.concat(pieces.map(([bytes, times]) => Buffer.alloc(bytes.length * times, bytes)))
+        const plain = entryOf(Buffer.concat([body, body]))
+        expect(unpack(code, compress(plain), 1, plain.length).value.equals(plain)).toBe(true)
+      }),
+      { numRuns: 30 },
+    )
+  },
+)

@@ -10,10 +10,7 @@ const DECOMPRESSORS: Readonly<Record<Compression, (data: Buffer, bytesMax: numbe
   gzip: (data, maxOutputLength) => zlib.gunzipSync(data, { maxOutputLength }),
   snappy: decompressSnappy,
   lz4: decompressLz4,
-  zstd: (data, maxOutputLength) => {
-    if (!('zstdDecompressSync' in zlib)) throw new Error('zstd needs Node.js 22.15 or newer')
-    return zlib.zstdDecompressSync(data, { maxOutputLength })
-  },
+  zstd: (data, maxOutputLength) => zlib.zstdDecompressSync(data, { maxOutputLength }),
 }
 
 export const decompress: Decompress = (compression, data, plainBytesMax) => {

@@ -35,7 +35,7 @@ function traceOfBuffers(heapMib, laterWatermarkMib = 4096) {
   return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], { encoding: 'utf8' })
 }
 
-test.runIf(process.versions.v8.startsWith('13.'))("V8's limit for buffers spares a large heap with headroom", () => {
+test.runIf(process.versions.v8.startsWith('14.'))("V8's limit for buffers spares a large heap with headroom", () => {
   expect(traceOfBuffers(20)).toContain('external memory pressure')
   expect(traceOfBuffers(280)).not.toContain('external memory pressure')
   expect(traceOfBuffers(280, 400), 'near the watermark').toContain('external memory pressure')

@@ -27,8 +27,8 @@ const STILL_LARGE_BYTES = 192 * 1024 * 1024
 /** Garbage counts towards the memory alarms, and a vhost's alarm begins at 85 % of the watermark. */
 const WATERMARK_SHARE_MAX = 2 / 3
 const BUFFERS_FLAG = 'external-memory-accounted-in-global-limit'
-/** The flag exists in the V8 of Node.js 24. V8 prints an error for a flag that it does not have. */
-const HAS_BUFFERS_FLAG = process.versions.v8.startsWith('13.')
+/** The flag exists in the V8 of Node.js 26. V8 prints an error for a flag that it does not have. */
+const HAS_BUFFERS_FLAG = process.versions.v8.startsWith('14.')
 
 /** Returns the allowed growth in percent of the live heap. */
 export function growthPercent(liveBytes: number): number {

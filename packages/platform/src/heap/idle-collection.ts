@@ -91,7 +91,7 @@ function usedBytes(): number {
   return heapUsed + external
 }
 
-/** Runs a full collection synchronously: about 50 ms for 100 MiB. Node 24 returns the pages to the system 8 s later. */
+/** Runs a full collection synchronously: about 50 ms for 100 MiB. V8 returns the pages to the system 8 s later. */
 export function collectGarbage(flavor?: 'last-resort'): void {
   setFlagsFromString('--expose-gc') // The flag affects only new contexts.
   const gc = runInNewContext('gc')

@@ -9,8 +9,7 @@ interface FreeDiskSpace {
   readonly freeBytes: number
 }
 
-/** Older Node.js 24 releases do not report `frsize`. */
-type BlockCounts = Pick<StatsFs, 'blocks' | 'bfree' | 'bavail' | 'bsize'> & { readonly frsize?: number }
+type BlockCounts = Pick<StatsFs, 'blocks' | 'bfree' | 'bavail' | 'bsize' | 'frsize'>
 
 /** Undefined if the file system reports no size. */
 export async function freeDiskSpace(path: string): Promise<FreeDiskSpace | undefined> {

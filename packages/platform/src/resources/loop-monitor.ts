@@ -35,8 +35,6 @@ interface LoopDelays {
 /** The maxima of one second. */
 type Longest = { readonly delayMs: number; readonly cpuMs: number }
 
-/** Node 22 and older report CPU time only for the whole process. */
-const CPU_USAGE = (process.threadCpuUsage ?? process.cpuUsage).bind(process)
 const NOTHING: Longest = { delayMs: 0, cpuMs: 0 }
 
 export class LoopMonitor {
@@ -134,6 +132,6 @@ function activeMs(): number {
 }
 
 function threadCpuMs(): number {
-  const { user, system } = CPU_USAGE()
+  const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }

@@ -6,8 +6,6 @@ import tls, { type DetailedPeerCertificate } from 'node:tls'
  * NODE_EXTRA_CA_CERTS, which leaves out a company CA that was installed in the operating system.
  */
 export function systemAuthorities(): readonly string[] {
-  // An embedded broker may run on Node 20, which cannot list the system's CAs.
-  if (typeof tls.getCACertificates !== 'function') return tls.rootCertificates
   return [...new Set([...tls.getCACertificates('system'), ...tls.getCACertificates('default')])]
 }
 

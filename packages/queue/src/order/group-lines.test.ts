@@ -59,26 +59,29 @@ class Model {
   }
 }
 
-test.each([3, 6, 10])('of up to %i messages, the oldest deliverable one is always next (ORDER-1 to ORDER-4)', async (max) => {
-  const model = new Model()
-  const { lines } = model
+test.each([3, 6, 10])(
+  'of up to %i messages, the oldest deliverable one is always next (ORDER-1 to ORDER-4)',
+  async (max) => {
+    const model = new Model()
+    const { lines } = model
 
-  for (const [at, choice] of await fc.sample(fc.tuple(fc.nat(max - 1), fc.nat(6)), {
-    seed: max,
-    numRuns: 600,
-    unbiased: true,
-  })) {
-    if (at < model.messages.length) model.change(at, choice)
-    else model.add(choice === 0 ? 1 : 2)
+    for (const [at, choice] of await fc.sample(fc.tuple(fc.nat(max - 1), fc.nat(6)), {
+      seed: max,
+      numRuns: 600,
+      unbiased: true,
+    })) {
+      if (at < model.messages.length) model.change(at, choice)
+      else model.add(choice === 0 ? 1 : 2)
 
-    expect(lines.next()?.first).toBe(model.deliverable[0]?.index)
-    expect(lines.count).toBe(new Set(model.messages.map(({ key }) => key)).size)
-  }
+      expect(lines.next()?.first).toBe(model.deliverable[0]?.index)
+      expect(lines.count).toBe(new Set(model.messages.map(({ key }) => key)).size)
+    }
 
-  for (const { index } of model.messages) lines.end(index)
-  expect(range(1, model.last).filter((index) => lines.has(index))).toEqual([])
-  expect(lines.capacity, 'the two groups are reused').toBeLessThanOrEqual(2)
-})
+    for (const { index } of model.messages) lines.end(index)
+    expect(range(1, model.last).filter((index) => lines.has(index))).toEqual([])
+    expect(lines.capacity, 'the two groups are reused').toBeLessThanOrEqual(2)
+  },
+)
 
 test.each([
   [1, 2, 3, 4, 5],

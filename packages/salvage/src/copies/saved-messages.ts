@@ -4,7 +4,7 @@
  * another node.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { type Clock, grouped, type NodeId } from '@warren/kernel'
+import type { Clock, NodeId } from '@warren/kernel'
 import type { CopyRegistry, GatheredCopies } from './copy-registry.ts'
 import { type RepublishPreview, sumOfPreviews } from './republish-preview.ts'
 import { type Decision, MAY_UNDO_DELETION, type SavedCopy, type SavedState, shareOf } from './saved-copy.ts'
@@ -117,7 +117,7 @@ export class SavedMessages {
     }
 
     const open = decidable.filter(({ isResolved }) => !isResolved)
-    const byNode = [...grouped(open, ({ node }) => node)]
+    const byNode = [...Map.groupBy(open, ({ node }) => node)]
     const decision = {
       action,
       atMs: Math.floor(clock.wallMs()),
@@ -137,7 +137,7 @@ export class SavedMessages {
 
   async #previews(copies: readonly SavedCopy[], isForced: boolean): Promise<ReadonlyMap<SavedCopy, RepublishPreview>> {
     const previews = new Map<SavedCopy, RepublishPreview>()
-    const byUid = grouped(copies, ({ uid }) => uid)
+    const byUid = Map.groupBy(copies, ({ uid }) => uid)
 
     // The copies of one queue are checked in turn, because they need the same free space.
     const check = async (ofQueue: readonly SavedCopy[]): Promise<void> => {
@@ -152,7 +152,7 @@ export class SavedMessages {
         planned = answer.planned
       }
     }
-    const queues = [...grouped(copies, ({ vhost, queue }) => `${vhost}\0${queue}`).values()]
+    const queues = [...Map.groupBy(copies, ({ vhost, queue }) => `${vhost}\0${queue}`).values()]
     for (let at = 0; at < queues.length; at += PREVIEWS_MAX)
       await Promise.all(queues.slice(at, at + PREVIEWS_MAX).map(check))
     return previews
@@ -167,7 +167,7 @@ export class SavedMessages {
   }
 
   #listOf({ copies, unanswered }: GatheredCopies, previews?: ReadonlyMap<SavedCopy, RepublishPreview>): SavedList {
-    const byUid = grouped(copies, ({ uid }) => uid)
+    const byUid = Map.groupBy(copies, ({ uid }) => uid)
     const entries = new Map<string, SavedEntry>()
     for (const copy of copies) {
       if (copy.isResolved) continue

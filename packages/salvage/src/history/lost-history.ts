@@ -4,7 +4,7 @@
  * `saveForSalvage` has saved the messages.
  */
 
-import { type Disk, grouped, type Lineage, type NodeId, type QueueUid } from '@warren/kernel'
+import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import {
   completeReplicas,
   hasLeftSyncSet,
@@ -228,7 +228,7 @@ export async function sumSharedLimits(disk: Disk, winner: Pick<Metadata, 'queue'
   const history = await readLostHistory(disk)
   if (history?.allQueues === undefined) return
   const targetOf = (lost: QueueIdentity): QueueUid => salvageTarget(winner, lost)?.uid ?? lost.uid
-  const byTarget = grouped(history.allQueues, targetOf)
+  const byTarget = Map.groupBy(history.allQueues, targetOf)
   const queues = history.queues.map((queue) => {
     const target = targetOf(queue)
     const sharing = byTarget.get(target)?.map(({ limits }) => limits) ?? []

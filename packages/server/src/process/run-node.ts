@@ -174,6 +174,8 @@ async function updateIdentity(config: Config, disk: NodeDisk, cookie: Uint8Array
 export function tuneRuntime(config: Config): void {
   limitYoungGeneration()
   inlineMore()
+  // A small buffer that lives long keeps its whole pool alive, and is charged only for its length. The default is 64 KiB.
+  Buffer.poolSize = 8 * 1024
   // Node compiles patterns in the first call and optimises them in the second, for 10 ms. Later that would delay
   // heartbeats.
   for (let i = 0; i < 2; i += 1) isIP(nodeHost(config.nodeName))

@@ -4,7 +4,6 @@
  */
 import type { VhostAlarm } from '@warren/cluster'
 import { truncateKey } from '@warren/codec'
-import { grouped } from '@warren/kernel'
 
 export type AlarmKind = 'memory' | 'disk'
 
@@ -59,7 +58,7 @@ export class Alarms {
   setOfVhosts(alarms: readonly VhostAlarm[]): ReadonlyMap<string, string | undefined> {
     const before = this.#reasonsByVhost
     const after = new Map<string, string>()
-    for (const [vhost, own] of grouped(alarms, (alarm) => alarm.vhost)) {
+    for (const [vhost, own] of Map.groupBy(alarms, (alarm) => alarm.vhost)) {
       const reason = `${lowOn((kind) => own.some(({ resource }) => resource === kind))} in vhost '${vhost}'`
       after.set(vhost, truncateKey(reason)) // The reason is a short string, like a routing key.
     }

@@ -1,5 +1,5 @@
 /** Checks the connections of all protocols that are open at the end of a workload (SIM-SERVED-2, SIM-FENCED-2). */
-import { grouped, type QueueName, type VhostName } from '@warren/kernel'
+import type { QueueName, VhostName } from '@warren/kernel'
 import { isStream } from '@warren/model'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
@@ -11,7 +11,9 @@ export function checkOpenConnections(cluster: SimCluster): Promise<void> {
 
 function* detachedConsumers({ hosts, newestMetadata }: SimCluster): Iterable<string> {
   const consumers = hosts.flatMap(({ broker }) => broker.listConsumers())
-  const byQueue = grouped(consumers, ({ vhost, queue }) => newestMetadata.queue(vhost as VhostName, queue as QueueName))
+  const byQueue = Map.groupBy(consumers, ({ vhost, queue }) =>
+    newestMetadata.queue(vhost as VhostName, queue as QueueName),
+  )
   for (const [record, { length }] of byQueue) {
     // A stream's consumers read a replica, and the queue of a clean MQTT session is not in the metadata.
     if (record === undefined || isStream(record)) continue
@@ -24,6 +26,6 @@ function* detachedConsumers({ hosts, newestMetadata }: SimCluster): Iterable<str
 function* sharedClientIds(hosts: readonly SimBroker[]): Iterable<string> {
   const connections = hosts.flatMap(({ broker }) => broker.listConnections())
   const ofMqtt = connections.filter(({ protocolLabel }) => protocolLabel === 'mqtt')
-  for (const [id, { length }] of grouped(ofMqtt, ({ vhost, details }) => `${details?.['client_id']} in ${vhost}`))
+  for (const [id, { length }] of Map.groupBy(ofMqtt, ({ vhost, details }) => `${details?.['client_id']} in ${vhost}`))
     if (length > 1) yield `SIM-FENCED-2: ${length} connections have the client id ${id}`
 }

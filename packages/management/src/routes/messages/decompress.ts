@@ -7,17 +7,17 @@ import { badRequest } from '../../http/http-error.ts'
 /** A small payload can expand to gigabytes, so the result is truncated. */
 const OUTPUT_BYTES_MAX = 5_000_000
 
-const DECOMPRESSORS: Readonly<Record<string, (() => Transform) | undefined>> = {
+const DECOMPRESSORS: Readonly<Record<string, () => Transform>> = {
   br: zlib.createBrotliDecompress,
   deflate: zlib.createInflate,
   gzip: zlib.createGunzip,
-  zstd: zlib.createZstdDecompress, // Undefined before Node.js 22.15.
+  zstd: zlib.createZstdDecompress,
 }
 
 /** Returns at most `OUTPUT_BYTES_MAX` bytes. Throws HttpError. */
 export async function decompressPayload(parts: AsyncIterable<Buffer>, encoding: string): Promise<Buffer> {
   const decompressor = Object.hasOwn(DECOMPRESSORS, encoding) ? DECOMPRESSORS[encoding]?.() : undefined
-  if (decompressor === undefined) throw badRequest(`unpack must be one of: ${known().join(', ')}`)
+  if (decompressor === undefined) throw badRequest(`unpack must be one of: ${Object.keys(DECOMPRESSORS).join(', ')}`)
   pipeline(Readable.from(parts), decompressor, () => undefined) // A failure ends the loop below.
   const found: Buffer[] = []
   let length = 0
@@ -31,8 +31,4 @@ export async function decompressPayload(parts: AsyncIterable<Buffer>, encoding: 
     throw badRequest(`the payload is not compressed with ${encoding}: ${errorMessage(error)}`)
   }
   return Buffer.concat(found).subarray(0, OUTPUT_BYTES_MAX)
-}
-
-function known(): readonly string[] {
-  return Object.keys(DECOMPRESSORS).filter((name) => DECOMPRESSORS[name] !== undefined)
 }

@@ -1,6 +1,6 @@
 /** Plays a load of one shape, and checks that every message reaches every target (SIM-SHAPE-1, SIM-SHAPE-2). */
 import { EMPTY_TABLE, type PlainTable, plainToTable } from '@warren/codec'
-import { type ExchangeName, grouped, type PolicyName, present, type QueueName, type RoutingKey } from '@warren/kernel'
+import { type ExchangeName, type PolicyName, present, type QueueName, type RoutingKey } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { pauseDisk } from '../../cluster/degraded/degraded-part.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
@@ -127,7 +127,7 @@ export class LoadProbe {
   #consumeQueues(): void {
     const { prefetch, consumerDelayMs, placements } = this.#shape
     const queues = this.#targets.filter((target) => !isMqtt(target))
-    for (const [node, targets] of grouped(queues, () => this.#place(placements.consumers))) {
+    for (const [node, targets] of Map.groupBy(queues, () => this.#place(placements.consumers))) {
       const client = this.#vhost.connect(node, {
         readDelayMs: consumerDelayMs,
         setUp: (own) => {

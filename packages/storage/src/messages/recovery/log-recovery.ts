@@ -11,7 +11,7 @@
  *   the previous segment ends with damage. The log continues there, so that later starts find the same damage.
  * - A gap in the segment ids, or an unexplained gap in the block sequence, is a `CorruptLogError`.
  */
-import { grouped, type Log, type QueueUid } from '@warren/kernel'
+import type { Log, QueueUid } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES, blockSequenceAt, isBlockHeader, validBlockBytes } from '../../block.ts'
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
@@ -162,7 +162,7 @@ class LogRecovery {
 
     const { unreadable, notes } = this.#scan
     const damage = Array.from(
-      grouped(unreadable, ({ file }) => file),
+      Map.groupBy(unreadable, ({ file }) => file),
       ([file, stretches]) => {
         return `${file}:${stretches[0]?.offset}:${stretches.reduce((sum, { bytes }) => sum + bytes, 0)}`
       },

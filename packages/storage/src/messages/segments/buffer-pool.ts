@@ -137,7 +137,7 @@ export class BufferPool {
     while (this.#spareBytes > bytes) {
       const spare = this.#spares.shift() as ArrayBuffer // There are spare bytes, and `#allocate` made every spare.
       this.#spareBytes -= spare.byteLength
-      spare.transfer?.(0) // Node 20 has no `transfer` and leaves this to the garbage collector.
+      spare.transfer(0)
     }
     this.#unusedBytes = Math.min(this.#unusedBytes, this.#spareBytes)
   }

@@ -47,6 +47,6 @@ export class Slab {
 
   /** Frees the memory now, because an idle process would not collect it. The pages must no longer be accessed. */
   release(): void {
-    this.#memory.transfer?.(0) // Node 20 has no `transfer` and leaves this to the garbage collector.
+    this.#memory.transfer(0)
   }
 }

@@ -10,13 +10,13 @@ let root = ''
 /** Creates a clone with only the launcher and `program.js`, in a folder whose name has a space. */
 beforeEach(() => {
   root = join(mkdtempSync(join(tmpdir(), 'launcher-')), 'My Projects')
-  for (const file of ['with-node-24.js', 'end-with-starter.js']) {
+  for (const file of ['with-node.js', 'end-with-starter.js']) {
     cpSync(join(import.meta.dirname, file), join(root, 'scripts', file))
   }
   writeFileSync(join(root, 'package.json'), '{"type":"module"}')
   writeFileSync(join(root, 'program.js'), 'console.log(process.version, ...process.argv.slice(2))')
   const call = `runProgram(new URL('./program.js', import.meta.url).href, { isBroker: true })`
-  writeFileSync(join(root, 'bin.js'), `import { runProgram } from './scripts/with-node-24.js'\nawait ${call}\n`)
+  writeFileSync(join(root, 'bin.js'), `import { runProgram } from './scripts/with-node.js'\nawait ${call}\n`)
 })
 afterEach(() => rmSync(dirname(root), { recursive: true, force: true }))
 
@@ -45,18 +45,18 @@ const RAN = `${process.version} a b\n`
 
 test('the newer one runs the program, this Node or the one in node_modules', () => {
   expect(run()).toEqual({ status: 0, stdout: RAN, stderr: '' })
-  packaged('24.9.0', OTHER)
-  expect(run('24.10.0').stdout).toBe(RAN)
-  expect(run('24.8.3').stdout).toBe(`other\n${RAN}`)
+  packaged('26.9.0', OTHER)
+  expect(run('26.10.0').stdout).toBe(RAN)
+  expect(run('26.8.3').stdout).toBe(`other\n${RAN}`)
   expect(run('20.11.0').stdout).toBe(`other\n${RAN}`)
 })
 
 test('if the packaged Node cannot run, the launcher uses a recent system Node or gives installation advice', () => {
-  packaged('24.9.0', NOT_FOR_HERE)
-  expect(run('24.1.0').stdout).toBe(RAN)
-  const refused = run('22.4.0')
+  packaged('26.9.0', NOT_FOR_HERE)
+  expect(run('26.1.0').stdout).toBe(RAN)
+  const refused = run('24.4.0')
   expect(refused.status).toBe(1)
-  expect(refused.stderr).toMatch(/does not run on this machine.*Alpine.*Install Node 24 or newer/)
+  expect(refused.stderr).toMatch(/does not run on this machine.*Alpine.*Install Node 26 or newer/)
 })
 
 /** `program.js` writes the signals that it receives to the file `heard`. */

@@ -1,5 +1,4 @@
-// Plain JavaScript for Node 18 or newer. It runs a program with the newest available Node that supports TypeScript
-// (24+).
+// Plain JavaScript for Node 18 or newer. It runs a program with the newest available Node, which must be 26 or newer.
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
 import * as nodeModule from 'node:module'
@@ -9,7 +8,7 @@ import { isatty } from 'node:tty'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { endWithNpm } from './end-with-starter.js'
 
-const NODE_MAJOR = 24
+const NODE_MAJOR = 26
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 /** Node's compile cache, keyed by file contents. It halves the start time. */
 const COMPILED = join(root, 'node_modules', '.cache', 'compiled')
@@ -49,7 +48,7 @@ function compileCache() {
 }
 
 /** Runs `args` as a child process on this terminal, and exits with its exit code. */
-export function runOnNode24(args) {
+export function runOnRequiredNode(args) {
   ignoreDebuggerSignal()
   runBy(chooseNode(), args, false)
 }
