@@ -1,8 +1,9 @@
-import { mkdtemp, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type DiskFile, UnreadableError } from '@warren/kernel'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { collectGarbage } from '../heap/idle-collection.ts'
 import { NodeDisk } from './node-disk.ts'
 
 let path = ''
@@ -125,3 +126,22 @@ test('a link to a directory is listed, and its removal leaves the target', async
   expect(await disk.listDirectories()).toEqual(['unmounted'])
   expect(await volume.list()).toEqual(['file'])
 })
+
+test.runIf(process.platform === 'linux')(
+  'a file that is dropped while open is closed, without an exception',
+  async () => {
+    const descriptors = async () => {
+      const targets = (await readdir('/proc/self/fd')).map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''))
+      return (await Promise.all(targets)).filter((target) => target.endsWith('/dropped')).length
+    }
+    const files = [await (await NodeDisk.open(path)).open('dropped', 'create')]
+    expect(await descriptors()).toBe(2)
+    files.length = 0
+    await expect
+      .poll(() => {
+        collectGarbage()
+        return descriptors()
+      })
+      .toBe(0)
+  },
+)

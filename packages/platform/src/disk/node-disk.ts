@@ -176,6 +176,11 @@ export class NodeDisk implements Disk {
 /** On other systems O_DSYNC does less than `fdatasync`: on macOS it would not flush the drive's cache. */
 const SYNCED_WRITES = process.platform === 'linux' ? constants.O_DSYNC : 0
 
+/** Node ends the process when it collects an open `FileHandle`, so a file that its owner has dropped is closed first. */
+const droppedFiles = new FinalizationRegistry<readonly FileHandle[]>(
+  (handles) => void Promise.allSettled(handles.map((handle) => handle.close())),
+)
+
 interface OpenFile {
   readonly path: string
   readonly handle: FileHandle
@@ -208,6 +213,7 @@ class NodeDiskFile implements DiskFile {
     this.#handle = handle
     this.#writing = writing
     this.#counts = counts
+    droppedFiles.register(this, [handle, writing], this)
   }
 
   write(buffers: readonly Uint8Array[], offset: number, done: DiskDone): void {
@@ -289,6 +295,7 @@ class NodeDiskFile implements DiskFile {
   async close(): Promise<void> {
     await this.#writing.close()
     await this.#handle.close()
+    droppedFiles.unregister(this)
   }
 
   #wrote(startedMs: number, bytes: number): void {
