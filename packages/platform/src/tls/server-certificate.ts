@@ -1,11 +1,14 @@
 /** Reads and validates the certificate, key, CAs and revocation lists of a TLS listener. */
 import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
-import { createSecureContext, type TlsOptions } from 'node:tls'
+import { createSecureContext, DEFAULT_CIPHERS, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { nameLine, readCertificates, readPrivateKey } from '@warren/rpc'
 import { readRevocationLists } from './revocation-lists.ts'
 import { systemAuthorities } from './trust.ts'
+
+/** Node's default excludes the DHE suites, which are the only use of configured DH parameters. */
+const CIPHERS_WITH_DHE = DEFAULT_CIPHERS.replace('!kDHE:', '')
 
 export interface ServerCertificate {
   /** For `tls.createServer`, and for `setSecureContext` after a renewal. */
@@ -66,7 +69,7 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       minVersion: config.minVersion,
       maxVersion: config.maxVersion,
       honorCipherOrder: config.honorsCipherOrder,
-      ...(config.dhParameters === undefined ? {} : { dhparam: config.dhParameters }),
+      ...(config.dhParameters === undefined ? {} : { dhparam: config.dhParameters, ciphers: CIPHERS_WITH_DHE }),
       ...(secureOptions === 0 ? {} : { secureOptions }),
       ...(revoked.value.length === 0 ? {} : { crl: [...revoked.value] }),
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
