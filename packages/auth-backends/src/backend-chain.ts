@@ -2,7 +2,7 @@
 
 import { createHmac, randomBytes } from 'node:crypto'
 import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from '@warren/auth'
-import type { BackendKind, Config, NamedBackend } from '@warren/config'
+import { type BackendKind, type Config, loginFailoverMs, type NamedBackend } from '@warren/config'
 import { assertNever } from '@warren/kernel'
 import { LRUCache } from 'lru-cache'
 import type { BackendDependencies } from './contract/backend-dependencies.ts'
@@ -53,7 +53,7 @@ function open(kind: Exclude<BackendKind, 'internal'>, config: Config, dependenci
     case 'oauth2':
       return new Oauth2Backend(config.oauth2, dependencies)
     case 'ldap':
-      return new LdapBackend(config.ldap, dependencies)
+      return new LdapBackend(config.ldap, loginFailoverMs(config), dependencies)
     default:
       return assertNever(kind)
   }

@@ -377,3 +377,8 @@ function clusterPortBeside(amqpListeners: readonly Address[], problems: string[]
 function namesOf(members: ReadonlyMap<string, boolean> | undefined): string[] | undefined {
   return members === undefined ? undefined : [...members].filter(([, isIn]) => isIn).map(([name]) => name)
 }
+
+/** The time within which a login reaches every backend and LDAP server: half of the shortest time that a client has. */
+export function loginFailoverMs({ handshakeTimeoutMs, protocols: { mqtt, stomp } }: Config): number {
+  return Math.min(handshakeTimeoutMs, mqtt.loginTimeoutMs, stomp.loginTimeoutMs) / 2
+}

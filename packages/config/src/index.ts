@@ -1,6 +1,7 @@
 export { placementTagsOf } from './cluster/failure-domain-settings.ts'
 export type { FormationConfig } from './cluster/formation-settings.ts'
 export type { CheckRequest } from './command-line.ts'
+export { loginFailoverMs } from './config.ts'
 export { cookieProblem, newCookie, readOrCreateCookie, useCookie } from './cookie.ts'
 export { describeConfig } from './describe-config.ts'
 export type { ErlangTerm } from './erlang/erlang-terms.ts'

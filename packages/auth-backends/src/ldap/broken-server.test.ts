@@ -7,12 +7,17 @@ import { BackendHarness } from '../../test-support/backend-harness.ts'
 const REFUSAL = Buffer.from('300c02010261070a013104000400', 'hex')
 const RESULT_CODE_AT = 9
 
+/** RFC 4511 §4.14.2: the response to message 2 that accepts StartTLS. */
+const TLS_ACCEPTED = Buffer.from('300c02010278070a010004000400', 'hex')
+
+/** The server closes the connection after a response, unless that accepts StartTLS. */
 async function backendFor(respond: () => Buffer | undefined, ...lines: readonly string[]): Promise<BackendHarness> {
   const server = createServer((socket) => {
     socket.on('error', () => undefined)
     socket.on('data', () => {
       const response = respond()
-      if (response !== undefined) socket.end(response)
+      if (response?.includes(TLS_ACCEPTED) === true) socket.write(response)
+      else if (response !== undefined) socket.end(response)
     })
   })
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening))
@@ -38,4 +43,14 @@ test('a server that never responds refuses every login within the timeout', asyn
   const outcomes = await Promise.all(Array.from({ length: 5 }, () => harness.outcome('ann', 'secret')))
   expect(new Set(outcomes)).toEqual(new Set(['refused: the LDAP request failed']))
   expect(harness.logged.join()).toContain('connection_pool_size')
+})
+
+test.each([
+  ['a silent TLS handshake', '', 'Connection timeout'],
+  ['the start of an unencrypted message', '307f', 'unexpected data before the TLS handshake'],
+])('%s after StartTLS refuses the login', async (_, extra, reason) => {
+  const responses = [Buffer.concat([TLS_ACCEPTED, Buffer.from(extra, 'hex')])]
+  const harness = await backendFor(() => responses.shift(), 'auth_ldap.use_starttls = true', 'auth_ldap.timeout = 2000')
+  expect(await harness.outcome('ann', 'secret')).toBe('refused: the LDAP request failed')
+  expect(harness.logged.join()).toContain(reason)
 })

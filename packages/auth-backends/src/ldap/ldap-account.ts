@@ -6,7 +6,7 @@
 import type { ErlangTerm } from '@warren/config'
 import { InvalidCredentialsError } from 'ldapts'
 import type { LdapConnection, Login } from './ldap-connection.ts'
-import type { LdapPool } from './ldap-pool.ts'
+import type { LdapServers } from './ldap-servers.ts'
 import type { Variables } from './pattern.ts'
 import { evaluate } from './query.ts'
 
@@ -14,7 +14,7 @@ import { evaluate } from './query.ts'
 const PARALLEL_QUERIES = 32
 
 interface AccountOptions {
-  readonly pool: LdapPool
+  readonly servers: LdapServers
   readonly dn: string
   /** The identity that runs the queries; undefined means anonymous. */
   readonly login: Login | undefined
@@ -45,8 +45,8 @@ export class LdapAccount {
 
   /** Notes whether the service account can see the user's entry. If so, the entry's removal ends all permissions. */
   async watchEntry(): Promise<void> {
-    const { pool, login, dn } = this.#options
-    this.#wasEntryVisible = (await pool.run(login, (connection) => connection.has(dn))) === true
+    const { servers, login, dn } = this.#options
+    this.#wasEntryVisible = (await servers.run(login, (connection) => connection.has(dn))) === true
   }
 
   /** Rejects if the server does not respond or the query is malformed. */
@@ -62,10 +62,10 @@ export class LdapAccount {
 
   async #run(queries: readonly Query[]): Promise<readonly boolean[]> {
     this.#batch = undefined
-    const { pool, login, isOwnLogin } = this.#options
+    const { servers, login, isOwnLogin } = this.#options
     if (this.#isRevoked) return []
     try {
-      return await pool.run(login, (connection) => this.#evaluate(connection, queries))
+      return await servers.run(login, (connection) => this.#evaluate(connection, queries))
     } catch (error) {
       if (!(isOwnLogin && error instanceof InvalidCredentialsError)) throw error
       this.#isRevoked = true

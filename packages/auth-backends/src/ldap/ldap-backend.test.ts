@@ -123,6 +123,102 @@ describe.runIf(hasSlapd)('the LDAP backend', () => {
     expect([await mayRead(await harness.permissions('ann', 'secret')), harness.logged]).toEqual([expected, []])
   })
 
+  const FOREIGN = 'cn=admins,dc=example,dc=net'
+  test.each([
+    [`{in_group, "${FOREIGN}"}`, false],
+    [`{'not', {in_group, "${FOREIGN}"}}`, false],
+    [`{'not', {exists, "${FOREIGN}"}}`, false],
+    [`{'not', {equals, {attribute, "${FOREIGN}", "sn"}, "ann"}}`, false],
+    [`{'not', {match, {attribute, "${FOREIGN}", "sn"}, "ann"}}`, false],
+    [`{'or', [{in_group, "${FOREIGN}"}, {in_group, "cn=v7,${BASE}"}]}`, true],
+  ])('with a referral, %s is %s, and the other tag is granted', async (query, expected) => {
+    const { harness } = await open(
+      `queries.tags = [{administrator, ${query}}, {monitoring, {in_group, "cn=v7,${BASE}"}}]`,
+    )
+    const tags = expected ? ['administrator', 'monitoring'] : ['monitoring']
+    expect(await harness.logIn('ann', 'secret')).toMatchObject({ kind: 'accepted', tags })
+    expect(harness.logged).toEqual([expect.stringMatching(`referral not followed.*${FOREIGN}`)])
+  })
+
+  test('a referral for one virtual host leaves the others', async () => {
+    const { harness } = await open(`queries.vhost_access = {exists, "dc=example,dc=${variable('vhost')}"}`)
+    const permissions = await harness.permissions('ann', 'secret')
+    const vhosts = ['net', 'org'] as VhostName[]
+    expect(await settled(permissions, () => vhosts.filter((vhost) => permissions.mayEnter(vhost)))).toEqual(['org'])
+  })
+
+  /** Two servers, which are proxies that hold back their requests while `isSilent` is set. No request times out. */
+  async function openTwo(...lines: readonly string[]) {
+    let port = 0
+    const listen = async (host: string) => {
+      const held: (() => void)[] = []
+      const state = { isSilent: false, requests: 0, held, close: () => void proxy.close() }
+      const proxy = createServer((socket) => {
+        const server = connect(slapd.port, '127.0.0.1').on('error', () => socket.destroy())
+        socket.on('error', () => undefined).on('close', () => server.destroy())
+        server.pipe(socket).on('data', (request: Buffer) => {
+          state.requests += 1
+          if (state.isSilent) held.push(() => server.write(request))
+          else server.write(request)
+        })
+      })
+      await new Promise<void>((listening) => proxy.listen(port, host, listening))
+      port = (proxy.address() as AddressInfo).port
+      onTestFinished(state.close)
+      return state
+    }
+    const [first, second] = [await listen('127.0.0.2'), await listen('127.0.0.3')]
+    const all = ['servers.1 = 127.0.0.2', 'servers.2 = 127.0.0.3', `port = ${port}`, 'timeout = 600000']
+    all.push(`user_dn_pattern = cn=${variable('username')},${BASE}`, ...lines)
+    const harness = new BackendHarness(['auth_backends.1 = ldap', ...all.map((line) => `auth_ldap.${line}`)])
+    return { harness, first, second }
+  }
+
+  test('a server that falls silent is replaced, left alone for a minute, and then used again', async () => {
+    const { harness, first, second } = await openTwo()
+    expect(await harness.outcome('ann', 'secret')).toBe('ann')
+    expect(await harness.outcome('ann', 'wrong')).toBe('refused: denied by the LDAP server')
+    expect(await harness.outcome('ann', 'secret')).toBe('ann')
+    expect(second.requests, 'a wrong password is not tried on the second server').toBe(0)
+
+    first.isSilent = true
+    for (let i = 0; i < 3; i += 1) expect(await harness.outcome('ann', 'secret')).toBe('ann')
+    expect(first.held, 'only the first login waited').toHaveLength(1)
+    expect(harness.logged).toEqual([expect.stringMatching(/did not respond.*127\.0\.0\.2/)])
+
+    first.isSilent = false
+    second.requests = 0
+    harness.elapsedMs += 61_000
+    expect(await harness.outcome('ann', 'secret')).toBe('ann')
+    expect(second.requests).toBe(0)
+  })
+
+  test('a slow server still logs the user in after the next one has been asked', async () => {
+    const { harness, first, second } = await openTwo()
+    first.isSilent = true
+    second.isSilent = true
+    const outcome = harness.outcome('ann', 'secret')
+    await expect.poll(() => second.requests, { timeout: 20_000 }).toBe(1)
+    first.isSilent = false
+    for (const send of first.held) send()
+    expect(await outcome).toBe('ann')
+    expect(harness.logged).toEqual([])
+  })
+
+  test('a server that is down is skipped, and the login fails only when both are', async () => {
+    const { harness, first, second } = await openTwo('idle_timeout = 0')
+    first.close()
+    expect(await harness.outcome('ann', 'secret')).toBe('ann')
+    second.close()
+    expect(await harness.outcome('ann', 'secret')).toBe('refused: the LDAP request failed')
+  })
+
+  test('a malformed query does not count as a failure of the server', async () => {
+    const { harness, second } = await openTwo('queries.tags = [{monitoring, {misspelt}}]')
+    expect(await harness.outcome('ann', 'secret')).toBe('refused: the LDAP request failed')
+    expect(second.requests).toBe(0)
+  })
+
   test('a username in a regular expression matches only itself', async () => {
     const { harness } = await open(
       `queries.resource_access = {match, "${variable('name')}", "^${variable('username')}-"}`,

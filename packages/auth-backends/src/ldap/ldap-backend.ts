@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { BackendDependencies } from '../contract/backend-dependencies.ts'
 import { LdapAccount } from './ldap-account.ts'
 import type { LdapConnection, Login } from './ldap-connection.ts'
-import { LdapPool } from './ldap-pool.ts'
+import { LdapServers } from './ldap-servers.ts'
 import { fill, fillEntry, userVariables, type Variables } from './pattern.ts'
 import { tupleOf } from './query.ts'
 
@@ -28,13 +28,13 @@ type Allows = (name: string, query: ErlangTerm, variables: Variables) => Promise
 export class LdapBackend implements AuthBackend {
   readonly #config: LdapConfig
   readonly #dependencies: BackendDependencies
-  readonly #pool: LdapPool
+  readonly #servers: LdapServers
   readonly #results = new LRUCache<string, { readonly isAllowed: boolean; readonly atMs: number }>({ max: RESULTS_MAX })
 
-  constructor(config: LdapConfig, dependencies: BackendDependencies) {
+  constructor(config: LdapConfig, failoverMs: number, dependencies: BackendDependencies) {
     this.#config = config
     this.#dependencies = dependencies
-    this.#pool = new LdapPool(config)
+    this.#servers = new LdapServers(config, failoverMs, dependencies)
   }
 
   logIn({ user, password }: Attempt, done: (answer: BackendAnswer) => void): void {
@@ -54,7 +54,7 @@ export class LdapBackend implements AuthBackend {
   }
 
   close(): void {
-    this.#pool.close()
+    this.#servers.close()
   }
 
   async #logIn(name: string, password: string | undefined): Promise<BackendAnswer> {
@@ -75,22 +75,22 @@ export class LdapBackend implements AuthBackend {
   async #authenticate(name: string, password: string): Promise<User | undefined> {
     const { lookup, userPattern, bindPattern } = this.#config
     if (lookup !== undefined && lookup.bind !== 'as_user') {
-      const dn = await this.#pool.run(loginOf(lookup.bind), (connection) => this.#dnOf(connection, name))
+      const dn = await this.#servers.run(loginOf(lookup.bind), (connection) => this.#dnOf(connection, name))
       if (dn === undefined) return undefined
       const login = { dn, password }
-      return this.#pool.run(login, async () => ({ name, dn, login }))
+      return this.#servers.run(login, async () => ({ name, dn, login }))
     }
     const variables = userVariables(name)
     const bindDn = bindPattern === undefined ? fillEntry(userPattern, variables) : fill(bindPattern, variables)
     const login = { dn: bindDn, password }
-    const dn = await this.#pool.run(login, (connection) => this.#dnOf(connection, name))
+    const dn = await this.#servers.run(login, (connection) => this.#dnOf(connection, name))
     return dn === undefined ? undefined : { name, dn, login }
   }
 
   async #lookUp(name: string): Promise<User | undefined> {
     const { lookup, otherBind } = this.#config
     const bind = lookup === undefined || lookup.bind === 'as_user' ? otherBind : lookup.bind
-    return this.#pool.run(loginOf(bind), async (connection) => {
+    return this.#servers.run(loginOf(bind), async (connection) => {
       const dn = await this.#dnOf(connection, name)
       if (dn === undefined || (lookup === undefined && (await connection.has(dn)) !== true)) return undefined
       return { name, dn, login: undefined }
@@ -110,7 +110,7 @@ export class LdapBackend implements AuthBackend {
     const { clock } = this.#dependencies
     const isOwnLogin = otherBind === 'as_user' && own !== undefined
     const login = isOwnLogin ? own : loginOf(otherBind)
-    const account = new LdapAccount({ pool: this.#pool, dn, login, isOwnLogin, groupBase })
+    const account = new LdapAccount({ servers: this.#servers, dn, login, isOwnLogin, groupBase })
     if (!isOwnLogin) await account.watchEntry()
     return async (queryName, query, variables) => {
       if (otherBind === 'as_user' && own === undefined && tupleOf(query)[0] !== 'constant') {

@@ -3,8 +3,9 @@ import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { LdapConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
-import type { OutgoingContext } from '@warren/platform'
+import { type OutgoingContext, outgoingContext } from '@warren/platform'
 import {
+  BusyError,
   Client,
   type DN,
   type Entry,
@@ -13,27 +14,44 @@ import {
   InvalidDNSyntaxError,
   NoSuchObjectError,
   PresenceFilter,
+  ResultCodeError,
   type SearchOptions,
+  UnavailableError,
 } from 'ldapts'
 import type { Directory, SearchScope } from './query.ts'
-import { responseFilter } from './response-filter.ts'
+import { ResponseFilter } from './response-filter.ts'
 
 const ENTRIES_MAX = 1_000
 const ANY = new PresenceFilter({ attribute: 'objectClass' })
 /** Requests no attributes (RFC 4511 §4.5.1.8). */
 const NO_ATTRIBUTES = '1.1'
+/** The result code for an entry that another server holds (RFC 4511 §4.1.10). ldapts has no error class for it. */
+const REFERRAL = 10
 
 export interface Login {
   readonly dn: string
   readonly password: string
 }
 
+export interface ServerOptions {
+  readonly url: string
+  readonly config: LdapConfig
+  /** Called with the base of each search that the server refers to another server. */
+  readonly onReferral: (base: string) => void
+}
+
+/** The server has not answered a request, so another server may. */
+export class ServerFailure extends Error {}
+
 export class LdapConnection implements Directory {
   readonly #client: Client
+  readonly #responses: ResponseFilter
+  readonly #onReferral: ServerOptions['onReferral']
   #socket: Socket | undefined
   #isAnonymous = true
 
-  private constructor(url: string, timeoutMs: number, tls: OutgoingContext | undefined) {
+  private constructor({ url, config: { timeoutMs }, onReferral }: ServerOptions, tls: OutgoingContext | undefined) {
+    this.#onReferral = onReferral
     const host = new URL(url).hostname.replace(/^\[|\]$/g, '')
     const identity = { host, ...(isIP(host) === 0 ? { servername: host } : {}), ...tls }
     // After a disconnect ldapts would reconnect on its own, without StartTLS and without the bind.
@@ -42,10 +60,12 @@ export class LdapConnection implements Directory {
       this.#socket = open()
       return this.#socket
     }
-    const secure = (port: number | { readonly socket: Socket }): Socket =>
-      typeof port === 'number'
-        ? once(() => connectTls({ ...identity, port }))
-        : withHandshakeTimeout(connectTls({ ...identity, socket: port.socket }), timeoutMs)
+    const secure = (port: number | { readonly socket: Socket }): Socket => {
+      if (typeof port === 'number') return once(() => connectTls({ ...identity, port }))
+      // Unencrypted bytes would become the start of the first encrypted response. The filter hides them from ldapts.
+      if (this.#responses.hasPartialMessage) throw new Error('unexpected data before the TLS handshake')
+      return connectTls({ ...identity, socket: port.socket })
+    }
     this.#client = new Client({
       url,
       timeout: timeoutMs,
@@ -55,34 +75,25 @@ export class LdapConnection implements Directory {
       createConnection: ((port: number) => once(() => connect(port, host))) as typeof connect,
       createSecureConnection: secure as typeof connectTls,
     })
-    this.#filterResponses()
-  }
-
-  /** ldapts has no hook for received data, so its private handler is wrapped. A test fails if that stops working. */
-  #filterResponses(): void {
-    const receive = responseFilter(Reflect.get(this.#client, 'socketDataHandler'))
+    // ldapts has no hook for received data, so its private handler is wrapped. A test fails if that stops working.
+    this.#responses = new ResponseFilter(Reflect.get(this.#client, 'socketDataHandler'))
     Reflect.set(this.#client, 'socketDataHandler', (chunk: Buffer) => {
       try {
-        receive(chunk)
+        this.#responses.receive(chunk)
       } catch (error) {
         this.#socket?.destroy(new Error(`malformed response: ${errorMessage(error)}`))
       }
     })
   }
 
-  /** Connects, and binds unless `login` is undefined. `tls` is undefined for plain LDAP. */
-  static async open(
-    url: string,
-    { timeoutMs, startsTls }: LdapConfig,
-    tls: OutgoingContext | undefined,
-    login: Login | undefined,
-  ): Promise<LdapConnection> {
-    const connection = new LdapConnection(url, timeoutMs, tls)
+  /** Connects, and binds unless `login` is undefined. The TLS files are read each time, because they may be renewed. */
+  static async open(server: ServerOptions, login: Login | undefined): Promise<LdapConnection> {
+    const { startsTls, tls } = server.config
+    const context = startsTls || server.url.startsWith('ldaps:') ? outgoingContext(tls) : undefined
+    const connection = new LdapConnection(server, context)
     try {
-      if (startsTls) await connection.#client.startTLS()
-      // ldapts connects with the first request, and a server that is down must be noticed here.
-      if (login === undefined) await connection.has('')
-      else await connection.bind(login)
+      if (startsTls) await connection.#client.startTLS().catch(rethrow)
+      await connection.bind(login)
       return connection
     } catch (error) {
       connection.close()
@@ -100,7 +111,7 @@ export class LdapConnection implements Directory {
     this.#isAnonymous = false
     // ldapts takes the strings EXTERNAL, PLAIN and others for SASL mechanisms; an object is always a DN.
     const dn = { toString: () => login?.dn ?? '' } as DN
-    await this.#client.bind(dn, login?.password ?? '')
+    await this.#client.bind(dn, login?.password ?? '').catch(rethrow)
     this.#isAnonymous = login === undefined
   }
 
@@ -111,7 +122,7 @@ export class LdapConnection implements Directory {
   async has(entry: string, attribute?: string, value = ''): Promise<boolean | undefined> {
     const filter = attribute === undefined ? ANY : new EqualityFilter({ attribute, value })
     const entries = await this.#search(entry, { scope: 'base', filter, attributes: [NO_ATTRIBUTES] })
-    return entries === undefined ? undefined : entries.length > 0
+    return typeof entries === 'string' ? undefined : entries.length > 0
   }
 
   async find(
@@ -122,34 +133,44 @@ export class LdapConnection implements Directory {
   ): Promise<readonly string[] | undefined> {
     const filter = new EqualityFilter({ attribute, value })
     const entries = await this.#search(base, { scope, filter, attributes: [NO_ATTRIBUTES], sizeLimit: ENTRIES_MAX })
-    return entries?.map(({ dn }) => dn)
+    return typeof entries === 'string' ? undefined : entries.map(({ dn }) => dn)
   }
 
-  async attribute(entry: string, name: string): Promise<readonly string[]> {
-    const [found] = (await this.#search(entry, { scope: 'base', filter: ANY, attributes: [name] })) ?? []
+  async attribute(entry: string, name: string): Promise<readonly string[] | undefined> {
+    const entries = await this.#search(entry, { scope: 'base', filter: ANY, attributes: [name] })
+    if (entries === 'referred') return undefined
+    if (entries === 'missing') return []
     // The server spells the attribute's name as its schema does.
-    return Object.entries(found ?? {})
+    return Object.entries(entries[0] ?? {})
       .filter(([key]) => key.toLowerCase() === name.toLowerCase())
       .flatMap(([, values]) => [values].flat().map(String))
   }
 
-  /** Returns undefined if the base entry does not exist or is not visible. */
-  async #search(base: string, options: SearchOptions): Promise<readonly Entry[] | undefined> {
+  /** `missing`: the base entry does not exist or is not visible. A referral is not followed, as in RabbitMQ. */
+  async #search(base: string, options: SearchOptions): Promise<readonly Entry[] | 'missing' | 'referred'> {
     try {
       return (await this.#client.search(base, options)).searchEntries
     } catch (error) {
+      if (isReferral(error)) {
+        this.#onReferral(base)
+        return 'referred'
+      }
       const isMissing = [NoSuchObjectError, InvalidDNSyntaxError, InsufficientAccessError].some(
         (type) => error instanceof type,
       )
-      if (isMissing) return undefined
-      throw error
+      return isMissing ? 'missing' : rethrow(error)
     }
   }
 }
 
-/** ldapts sets no deadline for the handshake that follows StartTLS. */
-function withHandshakeTimeout(socket: Socket, timeoutMs: number): Socket {
-  const expire = (): void => void socket.destroy(new Error('the TLS handshake timed out'))
-  const timer = setTimeout(expire, timeoutMs).unref()
-  return socket.once('secureConnect', () => clearTimeout(timer))
+function isReferral(error: unknown): boolean {
+  return error instanceof ResultCodeError && error.code === REFERRAL
+}
+
+/** Throws an error of ldapts again: as `ServerFailure`, unless it is the server's answer to the request. */
+function rethrow(error: unknown): never {
+  if (isReferral(error)) throw new Error('the server answered with a referral, which is not followed', { cause: error })
+  const isAnswer =
+    error instanceof ResultCodeError && !(error instanceof BusyError || error instanceof UnavailableError)
+  throw isAnswer ? error : new ServerFailure(errorMessage(error), { cause: error })
 }

@@ -1,14 +1,11 @@
-/** A bounded pool of LDAP connections. Each task has a connection to itself, bound as the identity that it asks for. */
+/** A bounded pool of connections to one LDAP server. Each task has a connection to itself, bound as it asks. */
 
-import type { LdapConfig } from '@warren/config'
-import { outgoingContext } from '@warren/platform'
-import { ResultCodeError } from 'ldapts'
-import { LdapConnection, type Login } from './ldap-connection.ts'
+import { LdapConnection, type Login, ServerFailure, type ServerOptions } from './ldap-connection.ts'
 
-type Task<Value> = (connection: LdapConnection) => Promise<Value>
+export type Task<Value> = (connection: LdapConnection) => Promise<Value>
 
 export class LdapPool {
-  readonly #config: LdapConfig
+  readonly #server: ServerOptions
   /** The most recently used connection is last, so that the others reach their idle timeout. */
   readonly #idle: { readonly connection: LdapConnection; readonly timer: NodeJS.Timeout }[] = []
   /** Tasks that wait for a free slot, oldest first. */
@@ -16,24 +13,25 @@ export class LdapPool {
   #running = 0
   #isClosed = false
 
-  constructor(config: LdapConfig) {
-    this.#config = config
+  constructor(server: ServerOptions) {
+    this.#server = server
   }
 
-  /** Rejects with `InvalidCredentialsError` if the bind is refused. A task only reads, and may run twice. */
-  async run<Value>(login: Login | undefined, task: Task<Value>): Promise<Value> {
+  /** A task may run twice. It is not started after `signal` has been aborted. */
+  async run<Value>(login: Login | undefined, task: Task<Value>, signal: AbortSignal): Promise<Value> {
     await this.#acquireSlot()
     try {
+      signal.throwIfAborted()
       const idle = this.#takeIdle()
       if (idle !== undefined) {
         try {
           return await this.#use(idle, (connection) => connection.bind(login).then(() => task(connection)))
         } catch (error) {
-          // Unless the server answered, it or a firewall has dropped the idle connection.
-          if (error instanceof ResultCodeError) throw error
+          // The server or a firewall may only have dropped the idle connection.
+          if (!(error instanceof ServerFailure) || signal.aborted) throw error
         }
       }
-      return await this.#use(await this.#open(login), task)
+      return await this.#use(await LdapConnection.open(this.#server, login), task)
     } finally {
       this.#releaseSlot()
     }
@@ -55,28 +53,13 @@ export class LdapPool {
     }
   }
 
-  /** Connects to the first server that responds. The TLS files are read each time, because they may have been renewed. */
-  async #open(login: Login | undefined): Promise<LdapConnection> {
-    const { urls, startsTls, tls } = this.#config
-    const context = startsTls || urls[0]?.startsWith('ldaps:') === true ? outgoingContext(tls) : undefined
-    let failure: unknown = new Error('no LDAP server is configured')
-    for (const url of urls) {
-      try {
-        return await LdapConnection.open(url, this.#config, context, login)
-      } catch (error) {
-        if (error instanceof ResultCodeError) throw error
-        failure = error
-      }
-    }
-    throw failure
-  }
-
   #keep(connection: LdapConnection): void {
-    if (this.#isClosed || this.#config.idleMs === 0) {
+    const { idleMs } = this.#server.config
+    if (this.#isClosed || idleMs === 0) {
       connection.close()
       return
     }
-    const timer = setTimeout(() => connection.close(), this.#config.idleMs).unref()
+    const timer = setTimeout(() => connection.close(), idleMs).unref()
     this.#idle.push({ connection, timer })
   }
 
@@ -89,7 +72,7 @@ export class LdapPool {
   }
 
   async #acquireSlot(): Promise<void> {
-    const { poolSize, timeoutMs } = this.#config
+    const { poolSize, timeoutMs } = this.#server.config
     if (this.#running < poolSize) {
       this.#running += 1
       return
@@ -101,7 +84,7 @@ export class LdapPool {
       }
       const timer = setTimeout(() => {
         this.#waiting.delete(start)
-        reject(new Error(`all ${poolSize} connections stayed busy (auth_ldap.connection_pool_size)`))
+        reject(new ServerFailure(`all ${poolSize} connections stayed busy (auth_ldap.connection_pool_size)`))
       }, timeoutMs)
       this.#waiting.add(start)
     })

@@ -6,13 +6,16 @@ import { fill, fillEntry, fillExpression, type Variables } from './pattern.ts'
 
 export type SearchScope = 'sub' | 'one'
 
-/** The searches that queries need. `has` and `find` return undefined if their base entry does not exist. */
+/**
+ * The searches that queries need. Each returns undefined for a referral to another server. `has` and `find` also do so
+ * if their base entry does not exist.
+ */
 export interface Directory {
   /** Whether the entry exists and, if an attribute is named, has that value. */
   has(entry: string, attribute?: string, value?: string): Promise<boolean | undefined>
   /** The DNs of the entries below `base` that have that value. */
   find(base: string, scope: SearchScope, attribute: string, value: string): Promise<readonly string[] | undefined>
-  attribute(entry: string, name: string): Promise<readonly string[]>
+  attribute(entry: string, name: string): Promise<readonly string[] | undefined>
 }
 
 interface QueryContext {
@@ -21,7 +24,7 @@ interface QueryContext {
   readonly directory: Directory
 }
 
-/** Undefined: the query refers to an entry that does not exist. That refuses access, even when negated. */
+/** Undefined: the query needs an entry that is missing or on another server. That refuses access, even when negated. */
 type Verdict = boolean | undefined
 
 const GROUPS_MAX = 1_000
@@ -61,10 +64,12 @@ export async function evaluate(query: ErlangTerm | undefined, context: QueryCont
       return isInNestedGroup(entryOf(first, context), textOf(second ?? 'member'), searchScopeOf(third), context)
     case 'equals': {
       const [left, right] = [await stringsOf(first, context), await stringsOf(second, context)]
+      if (left === undefined || right === undefined) return undefined
       return left.some((value) => right.includes(value))
     }
     case 'match': {
       const [texts, patterns] = [await stringsOf(first, context), await stringsOf(second, context, fillExpression)]
+      if (texts === undefined || patterns === undefined) return undefined
       return patterns.some((pattern) => texts.some((text) => matches(pattern, text)))
     }
     default:
@@ -109,7 +114,7 @@ async function stringsOf(
   query: ErlangTerm | undefined,
   context: QueryContext,
   fillText = fill,
-): Promise<readonly string[]> {
+): Promise<readonly string[] | undefined> {
   if (typeof query === 'string') return [fillText(query, context.variables)]
   const [name, first, second] = tupleOf(query)
   if (name === 'string') return [fillText(textOf(first), context.variables)]

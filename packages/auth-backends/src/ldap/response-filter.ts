@@ -10,19 +10,29 @@ const MESSAGE_BYTES_MAX = 16 * 1024 * 1024
 const DEPTH_MAX = 16
 const CONSTRUCTED = 0x20
 
-/** Returns a function that takes the received chunks. It throws MalformedError; the connection must then be closed. */
-export function responseFilter(onMessage: (message: Buffer) => void): (chunk: Buffer) => void {
-  let pending: Buffer = Buffer.alloc(0)
-  return (chunk) => {
-    pending = Buffer.concat([pending, chunk])
-    for (let range = contentRange(pending, 0); range !== undefined; range = contentRange(pending, 0)) {
+export class ResponseFilter {
+  readonly #onMessage: (message: Buffer) => void
+  #pending: Buffer = Buffer.alloc(0)
+
+  constructor(onMessage: (message: Buffer) => void) {
+    this.#onMessage = onMessage
+  }
+
+  get hasPartialMessage(): boolean {
+    return this.#pending.length > 0
+  }
+
+  /** Throws MalformedBerError; the connection must then be closed. */
+  receive(chunk: Buffer): void {
+    this.#pending = Buffer.concat([this.#pending, chunk])
+    for (let range = contentRange(this.#pending, 0); range !== undefined; range = contentRange(this.#pending, 0)) {
       if (range.end > MESSAGE_BYTES_MAX)
         throw new MalformedBerError(`a message is larger than ${MESSAGE_BYTES_MAX} bytes`)
-      if (range.end > pending.length) return
-      const message = pending.subarray(0, range.end)
-      pending = pending.subarray(range.end)
+      if (range.end > this.#pending.length) return
+      const message = this.#pending.subarray(0, range.end)
+      this.#pending = this.#pending.subarray(range.end)
       checkNesting(message.subarray(range.start), 0)
-      onMessage(message)
+      this.#onMessage(message)
     }
   }
 }

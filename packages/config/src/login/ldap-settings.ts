@@ -60,7 +60,7 @@ export const LDAP_SETTINGS = {
     memberName: 'number',
     type: HOST,
     defaultText: 'none; the `ldap` backend needs one',
-    text: 'The LDAP servers. If one is unreachable, the next is tried.',
+    text: 'The LDAP servers. If one is unreachable or silent, the next is tried.',
   }),
   ldapPort: single({ key: 'auth_ldap.port', type: PORT, default: LDAP_PORT, text: 'The port of the LDAP servers.' }),
   ldapUsesTls: single({
@@ -85,7 +85,7 @@ export const LDAP_SETTINGS = {
     key: 'auth_ldap.connection_pool_size',
     type: wholeNumber(1, 10_000, POOL_SIZE),
     default: POOL_SIZE,
-    text: 'The maximum number of connections from one node to the LDAP servers.',
+    text: 'The maximum number of connections from one node to each LDAP server.',
   }),
   ldapIdleMs: single({
     key: 'auth_ldap.idle_timeout',

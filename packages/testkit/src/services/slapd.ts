@@ -11,10 +11,13 @@ export const hasSlapd = spawnSync(SLAPD, ['-VV'], { stdio: 'ignore' }).error ===
 
 export interface Slapd {
   readonly port: number
+  /** The server still accepts connections, but answers nothing until `resume`. */
+  freeze(): void
+  resume(): void
   stop(): void
 }
 
-/** `entries`: LDIF below dc=example,dc=org. `certificates`: files for StartTLS. */
+/** `entries`: LDIF below dc=example,dc=org. Other DNs get a referral. `certificates`: files for StartTLS. */
 export async function startSlapd(
   folder: string,
   entries: string,
@@ -29,6 +32,7 @@ export async function startSlapd(
       ...['core', 'cosine', 'inetorgperson'].map((schema) => `include /etc/ldap/schema/${schema}.schema`),
       ...['modulepath /usr/lib/ldap', 'moduleload back_mdb', `pidfile ${join(folder, 'slapd.pid')}`],
       ...[`TLSCertificateFile ${certificates.cert}`, `TLSCertificateKeyFile ${certificates.key}`],
+      'referral ldap://127.0.0.1:1/',
       ...['database mdb', 'suffix "dc=example,dc=org"', `directory ${join(folder, 'directory')}`],
       ...['rootdn "cn=root,dc=example,dc=org"', 'rootpw rootpass'],
       'access to attrs=userPassword by anonymous auth',
@@ -46,5 +50,10 @@ export async function startSlapd(
       socket.on('connect', () => socket.destroy())
     })
   })
-  return { port, stop: () => void child.kill('SIGKILL') }
+  return {
+    port,
+    freeze: () => void child.kill('SIGSTOP'),
+    resume: () => void child.kill('SIGCONT'),
+    stop: () => void child.kill('SIGKILL'),
+  }
 }
