@@ -1,8 +1,9 @@
 /**
  * Tries the configured authentication backends in order. The first that accepts the user decides (RabbitMQ: Access
- * Control).
+ * Control). If a backend stays silent, the next is asked too, so that the client's login does not time out. A slow
+ * backend's answer still counts until another has accepted the user.
  */
-import { fail, ok, type Result, type UserName } from '@warren/kernel'
+import { fail, ok, type Result, type Timer, type Timers, type UserName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { Authenticator, LoginError } from './authenticator.ts'
 import type { Attempt, AuthBackend, BackendAnswer, BackendStep } from './backend.ts'
@@ -14,40 +15,65 @@ interface LoginSource {
   barrier(done: () => void): void
 }
 
+interface Failover {
+  readonly timers: Pick<Timers, 'after'>
+  /** The last backend is asked within this time. */
+  readonly withinMs: number
+}
+
 type Outcome = Result<Principal, LoginError>
 
 export class AuthChain {
   readonly #authenticator: Authenticator
   readonly #source: LoginSource
   readonly #steps: readonly BackendStep[]
+  readonly #failover: Failover
 
-  constructor(authenticator: Authenticator, source: LoginSource, steps: readonly BackendStep[]) {
+  constructor(authenticator: Authenticator, source: LoginSource, steps: readonly BackendStep[], failover: Failover) {
     this.#authenticator = authenticator
     this.#source = source
     this.#steps = steps
+    this.#failover = failover
   }
 
   /** `done` is called exactly once, possibly before this returns. */
   logIn(attempt: Attempt, done: (outcome: Outcome) => void): void {
-    this.#try(0, attempt, [], done)
-  }
+    const steps = this.#steps
+    const { timers, withinMs } = this.#failover
+    /** The refusals by step, for the log. */
+    const reasons = new Map<number, string>()
+    let askedCount = 0
+    let isDecided = false
+    let timer: Timer | undefined
 
-  /** `reasons` collects the refusals of the earlier backends for the log. */
-  #try(at: number, attempt: Attempt, reasons: readonly string[], done: (outcome: Outcome) => void): void {
-    const step = this.#steps[at]
-    if (step === undefined) {
-      done(refusal(attempt, reasons.join('; ')))
-      return
+    const decide = (outcome: Outcome): void => {
+      isDecided = true
+      timer?.cancel()
+      done(outcome)
     }
-    this.#take(step, attempt, (outcome) => {
-      if (outcome.ok || outcome.error.kind === 'loopbackOnly') {
-        done(outcome)
+    const askNext = (): void => {
+      timer?.cancel()
+      const at = askedCount
+      const step = steps[at]
+      if (step === undefined) {
+        if (reasons.size === steps.length)
+          decide(refusal(attempt, steps.map((_, each) => reasons.get(each)).join('; ')))
         return
       }
-      const { error } = outcome
-      const reason = error.kind === 'refusedOutside' ? error.reason : 'invalid credentials'
-      this.#try(at + 1, attempt, [...reasons, reason], done)
-    })
+      askedCount += 1
+      if (askedCount < steps.length) timer = timers.after(withinMs / (steps.length - 1), askNext)
+      this.#take(step, attempt, (outcome) => {
+        if (isDecided) return
+        if (outcome.ok || outcome.error.kind === 'loopbackOnly') {
+          decide(outcome)
+          return
+        }
+        reasons.set(at, outcome.error.kind === 'refusedOutside' ? outcome.error.reason : 'invalid credentials')
+        // A late refusal does not shorten the time of the backend that is being asked.
+        if (reasons.has(askedCount - 1)) askNext()
+      })
+    }
+    askNext()
   }
 
   #take({ authn, authz }: BackendStep, attempt: Attempt, done: (outcome: Outcome) => void): void {

@@ -125,7 +125,6 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     tracer,
     refusals,
   )
-  const authenticator = new Authenticator({ hash: options.hash, loopbackUsers: config.loopbackUsers })
   const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
   const channelLog = options.log.scope('channel')
   let serial = 0
@@ -151,10 +150,8 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     schedule,
     turn,
     account: directory.account,
-    authenticator,
-    failedLogins: new FailedLogins(),
+    ...loginServices(options),
     ...notifiers(options, directory),
-    logins: options.backends && new AuthChain(authenticator, metadata, options.backends),
     connectionLimiter: new ConnectionLimiter({ nodeId, metadata, limits, timers }),
     meters: new PublishMeters({ nodeId, metadata, limits, clock, timers }),
     tracer,
@@ -175,6 +172,15 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     releaseOwner,
   }
   return { context, memory, transactions, commits, sharedRoutes: routes }
+}
+
+function loginServices(options: BrokerOptions): Pick<BrokerContext, 'authenticator' | 'failedLogins' | 'logins'> {
+  const { metadata, timers, hash, config } = options
+  const authenticator = new Authenticator({ hash, loopbackUsers: config.loopbackUsers })
+  const failover = { timers, withinMs: config.loginFailoverMs }
+  const chainOf = (steps: readonly BackendStep[] | undefined): AuthChain | undefined =>
+    steps && new AuthChain(authenticator, metadata, steps, failover)
+  return { authenticator, failedLogins: new FailedLogins(), logins: chainOf(options.backends) }
 }
 
 /** The queue directory and the services that it calls, which in turn publish through it. */

@@ -125,6 +125,16 @@ describe.runIf(hasSlapd)('slapd', () => {
     }
   })
 
+  test('an internal user logs in while the LDAP server is frozen', async () => {
+    directory.freeze()
+    try {
+      await (await connect(uri('guest:guest'))).close()
+    } finally {
+      directory.resume()
+    }
+    await (await connect(uri('ann:annpass'))).close()
+  })
+
   test('a directory that is gone lets nobody in, and the log says so', async () => {
     directory.stop()
     await expect(connect(uri('ann:annpass'))).rejects.toThrow('ACCESS_REFUSED')

@@ -1,6 +1,6 @@
 /** Derives the broker's configuration from the node's. */
 
-import { type Config, VERSION } from '@warren/config'
+import { type Config, loginFailoverMs, VERSION } from '@warren/config'
 import { clientSocketsMax } from '@warren/platform'
 import { type BrokerConfig, DEFAULT_BROKER_CONFIG } from '@warren/session'
 
@@ -13,6 +13,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     heartbeatSeconds: config.heartbeatSeconds,
     authMechanisms: config.authMechanisms,
     handshakeTimeoutMs: config.handshakeTimeoutMs,
+    loginFailoverMs: loginFailoverMs(config),
     messageBytesMax: config.messageBytesMax,
     loopbackUsers: config.loopbackUsers,
     queueMasterLocator: config.queueMasterLocator,

@@ -27,6 +27,8 @@ export interface BrokerConfig {
   readonly authMechanisms: readonly AuthMechanism[]
   /** The time limit from accept to connection.open-ok. */
   readonly handshakeTimeoutMs: number
+  /** A login reaches the last authentication backend within this time, even if the others are silent. */
+  readonly loginFailoverMs: number
   /** The largest frame before connection.tune-ok. It limits the size of a token that is sent as the password. */
   readonly initialFrameMax: number
   /** The delay before a refused client's socket is closed, which slows down password guessing. */
@@ -97,6 +99,7 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   heartbeatSeconds: 60,
   authMechanisms: Object.freeze(['PLAIN', 'AMQPLAIN'] as const),
   handshakeTimeoutMs: 10_000,
+  loginFailoverMs: 5_000,
   initialFrameMax: 8_192,
   silentCloseDelayMs: 3_000,
   closeTimeoutMs: 30_000,
