@@ -28,7 +28,7 @@ import { connectionClosedCommand, newQueue } from './apply/queue.ts'
 import { changedDefinitionsOf } from './changed-definitions.ts'
 import { decide } from './decide.ts'
 import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
-import { copyDefinitions } from './dry-run/definitions-copy.ts'
+import { copyDefinitions, type QueueSelection } from './dry-run/definitions-copy.ts'
 import { type DryRunPart, type DryRunScript, dryRun, dryRunFor } from './dry-run/dry-run.ts'
 import { beginSnapshot, type SnapshotParts } from './encoding/snapshot.ts'
 import { beginRestore } from './encoding/snapshot-reading.ts'
@@ -202,8 +202,8 @@ export class Metadata {
   }
 
   /** A copy to which a dry run applies commands about definitions. It is made in slices of about a millisecond. */
-  *copyDefinitions(vhosts: ReadonlySet<VhostName>): Generator<void, Metadata> {
-    return new Metadata(yield* copyDefinitions(this.#state, vhosts))
+  *copyDefinitions(vhosts: ReadonlySet<VhostName>, selects?: QueueSelection): Generator<void, Metadata> {
+    return new Metadata(yield* copyDefinitions(this.#state, vhosts, selects))
   }
 
   /** The effects that commands about members and sites would have, in parts of a few milliseconds. Nothing changes. */

@@ -1,19 +1,31 @@
 /** Copies the definitions, so that a dry run can apply any command about them. Records are immutable, and so shared. */
 import type { VhostName } from '@warren/kernel'
 import { exchangeBytes } from '../memory/definition-bytes.ts'
+import type { QueueNode } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
+import { isReservedName, SERVER_NAMED_PREFIX } from '../schema/names.ts'
+import { LIMITS_NAME, VHOST_LIMITS } from '../schema/parameters.ts'
+import type { QueueRecord } from '../schema/record.ts'
 import { Change } from '../state/change.ts'
-import type { MetadataState } from '../state/state.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
 import { copyOfMembers } from './dry-run.ts'
 
 /** Copying this many records takes about a millisecond. */
 const SLICE_RECORDS = 256
 
+/** True for the queues that a partial copy must have. */
+export type QueueSelection = (queue: QueueRecord) => boolean
+
 /**
  * Yields between slices, and returns the state as it was at the first step. Only the vhosts in `filled` have their
- * exchanges, queues, bindings and policies, so a free choice between nodes can differ from the real one.
+ * exchanges, queues, bindings and policies, so a free choice between nodes can differ from the real one. With
+ * `selects`, the copy may lack the other queues and their bindings.
  */
-export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<VhostName>): Generator<void, MetadataState> {
+export function* copyDefinitions(
+  state: MetadataState,
+  filled: ReadonlySet<VhostName>,
+  selects?: QueueSelection,
+): Generator<void, MetadataState> {
   const copy = copyOfMembers(state)
   const filling = new Change(copy, copy.appliedIndex)
   const steps: Iterable<void>[] = [
@@ -26,6 +38,8 @@ export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<Vhost
     const topology = new VhostTopology(original.record, copy.routingCounter)
     copy.vhosts.set(vhost, topology)
     if (!filled.has(vhost)) continue
+    const isLimited = state.parameters.has(parameterKey({ component: VHOST_LIMITS, vhost, name: LIMITS_NAME }))
+    const queues = selectedQueues(original, isLimited ? undefined : selects) // `max-queues` counts all of them.
     steps.push(
       each(state.policies.get(vhost)?.records() ?? [], (policy) => filling.putPolicy(policy)),
       each(state.operatorPolicies.get(vhost)?.records() ?? [], (policy) => filling.putOperatorPolicy(policy)),
@@ -33,8 +47,8 @@ export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<Vhost
         topology.addExchange(exchange)
         copy.totals.add(vhost, exchangeBytes(exchange))
       }),
-      each(recordsOf(original.queues.values()), (queue) => filling.addQueue(queue)),
-      each(recordsOf(original.bindings()), (binding) => filling.addBinding(binding)),
+      each(recordsOf(queues), (queue) => filling.addQueue(queue)),
+      each(recordsOf(original.bindings(queues)), (binding) => filling.addBinding(binding)),
     )
   }
 
@@ -46,6 +60,15 @@ export function* copyDefinitions(state: MetadataState, filled: ReadonlySet<Vhost
     }
   }
   return copy
+}
+
+/** A command can reach the broker's own queues, and renamed ones, without their present names. */
+function selectedQueues({ queues }: VhostTopology, selects: QueueSelection | undefined): readonly QueueNode[] {
+  if (selects === undefined) return [...queues.values()]
+  const isBrokers = (name: string): boolean => isReservedName(name) && !name.startsWith(SERVER_NAMED_PREFIX)
+  return [...queues.values()].filter(
+    ({ known }) => selects(known) || known.former !== undefined || isBrokers(known.name),
+  )
 }
 
 function recordsOf<Item>(nodes: Iterable<{ readonly record: Item }>): readonly Item[] {

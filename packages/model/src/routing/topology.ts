@@ -64,10 +64,10 @@ export class VhostTopology {
   }
 
   /** Ordered by destination: exchanges, then queues, each in order of creation. */
-  bindings(): readonly BindingNode[] {
+  bindings(queues: Iterable<QueueNode> = this.queues.values()): readonly BindingNode[] {
     const found: BindingNode[] = []
     for (const exchange of this.exchanges.values()) exchange.inbound.appendTo(found)
-    for (const queue of this.queues.values()) if (queue.isBound) queue.inbound.appendTo(found)
+    for (const queue of queues) if (queue.isBound) queue.inbound.appendTo(found)
     return found
   }
 

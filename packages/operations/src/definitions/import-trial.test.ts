@@ -142,3 +142,19 @@ describe('an import into one vhost', () => {
     expect(namesOf(cluster.metadata.queues('/'))).toEqual(['q'])
   })
 })
+
+test.each([
+  ['is in the file', true],
+  ['exists already', false],
+])('a file that exceeds a queue limit that %s changes nothing', async (_, isInFile) => {
+  const cluster = new OperatorCluster('a')
+  cluster.declare('old')
+  const parameters = [{ vhost: '/', component: 'vhost-limits', name: 'limits', value: { 'max-queues': 2 } }]
+  if (!isInFile) await cluster.result(importDocument, { document: { parameters } })
+  const before = cluster.metadata.hash()
+
+  const queues = ['second', 'third'].map((name) => ({ vhost: '/', name }))
+  const document = isInFile ? { parameters, queues } : { queues }
+  expect(await cluster.run(importDocument, { document })).toMatchObject(failure('rejected', "queue 'third'"))
+  expect(cluster.metadata.hash()).toBe(before)
+})

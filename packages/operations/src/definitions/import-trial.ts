@@ -6,12 +6,12 @@
 
 import type { ProposalFilter, ProposeDone, ProposeOutcome, Unavailable } from '@warren/cluster'
 import { fail, ITEM_US, ok, type Result, type VhostName } from '@warren/kernel'
-import type { Command, DomainError } from '@warren/model'
+import { type Command, type DomainError, type QueueSelection, stripLineBreaks } from '@warren/model'
 import { Trial } from '../effects/trial.ts'
 import { inSlices } from '../node/activity.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import { commandsFor } from './commands-for.ts'
-import { definitionLabel, isByRabbitmqctl, type Section } from './definition-document.ts'
+import { definitionLabel, isByRabbitmqctl, type Section, sectionOf } from './definition-document.ts'
 import type { DefinitionsFile, ImportOptions, ImportPlace } from './definition-fields.ts'
 import { addCount, type ImportError, inFile, labelled, type SectionCounts } from './import-error.ts'
 import { namedVhosts, type PreparedImport, prepareImport, withMisspelling } from './prepare-import.ts'
@@ -31,15 +31,17 @@ export class ImportTrial {
   readonly warnings: string[] = []
   readonly #options: TrialOptions
   readonly #vhosts: Iterable<VhostName> | undefined
+  readonly #selects: QueueSelection | undefined
   /** The real node until `#copy` exists. Its `propose` is not called before that. */
   #place: ImportPlace
   #copy: Trial | undefined
 
   /** `vhosts` are those in which the files have objects. Undefined means that they are not known yet. */
-  constructor(place: ImportPlace, options: TrialOptions, vhosts?: Iterable<VhostName>) {
+  constructor(place: ImportPlace, options: TrialOptions, vhosts?: Iterable<VhostName>, selects?: QueueSelection) {
     this.#place = place
     this.#options = options
     this.#vhosts = vhosts
+    this.#selects = selects
   }
 
   /** Undefined as long as the import would change nothing. */
@@ -104,7 +106,9 @@ export class ImportTrial {
     const { node, app } = this.#place
     const rules = app.proposalRules()
     const all = Array.from(app.metadata.vhosts(), ({ name }) => name)
-    const copy = await Trial.open(app.metadata, rules.countsAllVhosts ? all : (this.#vhosts ?? all))
+    const copy = rules.countsAllVhosts
+      ? await Trial.open(app.metadata, all)
+      : await Trial.open(app.metadata, this.#vhosts ?? all, this.#selects)
     const propose = (command: Command): Promise<ProposeOutcome> =>
       new Promise((resolve) => proposeThrough(rules.filters, copy, command, resolve))
     this.#copy = copy
@@ -127,7 +131,7 @@ export async function tryImport(
 ): Promise<Result<TriedImport, ImportError>> {
   const vhosts =
     options.vhost === undefined ? given.flatMap(({ document }) => [...namedVhosts(document)]) : [options.vhost]
-  const trial = new ImportTrial(place, options, vhosts)
+  const trial = new ImportTrial(place, options, vhosts, options.keepsEvents === true ? undefined : namedQueues(given))
   const files: PreparedFile[] = []
   for (const file of given) {
     const prepared = await trial.add(file)
@@ -137,6 +141,19 @@ export async function tryImport(
   const after = trial.copy?.metadata
   const refusal = after && options.refusalOfResult?.(after)
   return refusal === undefined ? ok({ trial, files }) : fail({ text: refusal })
+}
+
+/**
+ * Only the queues that the files name can make the import fail, although it can affect others. Undefined if a file may
+ * set a limit, which counts all queues, or has a queue's former names.
+ */
+function namedQueues(files: readonly DefinitionsFile[]): QueueSelection | undefined {
+  const itemsOf = (section: Section) => files.flatMap(({ document }) => sectionOf(document, section))
+  const queues = itemsOf('queues')
+  if (itemsOf('parameters').length > 0 || queues.some((item) => 'former' in item)) return undefined
+  const given = [...queues.map(({ name }) => name), ...itemsOf('bindings').map(({ destination }) => destination)]
+  const names = new Set(given.filter((name) => typeof name === 'string').map(stripLineBreaks))
+  return ({ name }) => names.has(name)
 }
 
 function mayLackInternalExchange(document: JsonObject, { cause }: ImportError): boolean {

@@ -7,9 +7,11 @@ import {
   disabledFlagOf,
   type Metadata,
   type MetadataEvent,
+  type QueueSelection,
   validateCommand,
 } from '@warren/model'
 import { nextSlice } from '../node/activity.ts'
+import { concernedQueues, staysWithinQueues } from './trial-scope.ts'
 
 /** A policy is applied to this many queues in about a millisecond. */
 const SLICE_QUEUES = 256
@@ -26,9 +28,10 @@ export class Trial {
     this.vhosts = vhosts
   }
 
-  static async open(metadata: Metadata, vhosts: Iterable<VhostName>): Promise<Trial> {
+  /** With `selects`, the copy may lack the other queues. */
+  static async open(metadata: Metadata, vhosts: Iterable<VhostName>, selects?: QueueSelection): Promise<Trial> {
     const filled = new Set(vhosts)
-    const copying = metadata.copyDefinitions(filled)
+    const copying = metadata.copyDefinitions(filled, selects)
     for (;;) {
       const step = copying.next()
       if (step.done === true) return new Trial(step.value, filled)
@@ -68,7 +71,17 @@ export async function tryCommands(
   commands: readonly Command[],
 ): Promise<Result<Trial, DomainError>> {
   const vhosts = commands.flatMap((command) => vhostOf(metadata, command) ?? [])
-  const trial = await Trial.open(metadata, vhosts)
+  const queuesOf = (state: Metadata) => vhosts.flatMap((vhost) => [...state.queues(vhost)])
+  const selects = concernedQueues(metadata, commands)
+  const trial = await Trial.open(metadata, vhosts, selects)
+  const countIn = (state: Metadata) => vhosts.reduce((sum, vhost) => sum + state.clientQueueCountIn(vhost), 0)
+  const isWhole = selects === undefined || countIn(trial.metadata) === countIn(metadata)
+  const tried = await applyAll(trial, commands)
+  if (isWhole || !tried.ok || staysWithinQueues(metadata, queuesOf(trial.metadata), trial.events)) return tried
+  return applyAll(await Trial.open(metadata, vhosts), commands)
+}
+
+async function applyAll(trial: Trial, commands: readonly Command[]): Promise<Result<Trial, DomainError>> {
   for (const command of commands) {
     const outcome = await trial.propose(command)
     if (!outcome.ok) return outcome

@@ -1,8 +1,9 @@
 import { COMMIT_QUEUE, MQTT_RETAINED_QUEUE } from '@warren/model'
 import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { deadLetterTargets } from '../effects/dead-letter-targets.ts'
 import { changeQueue } from '../topology/change-queue.ts'
-import { deadLetterTargets, isStorageQueue } from './queue-purpose.ts'
+import { isStorageQueue } from './queue-purpose.ts'
 
 test.each([
   [COMMIT_QUEUE, true],
