@@ -11,9 +11,13 @@ import { linkSubjectsOf } from '@warren/shovel'
 import { deadLetterTargets } from './dead-letter-targets.ts'
 
 /** Undefined if the trial needs all queues. Otherwise its result holds only if it `staysWithinQueues`. */
-export function concernedQueues(metadata: Metadata, commands: readonly Command[]): QueueSelection | undefined {
+export function concernedQueues(
+  metadata: Metadata,
+  commands: readonly Command[],
+  only?: QueueSelection,
+): QueueSelection | undefined {
   const [command] = commands
-  const isChanged = command === undefined || commands.length > 1 ? undefined : changedBy(command)
+  const isChanged = command === undefined || commands.length > 1 ? undefined : (only ?? changedBy(command))
   if (isChanged === undefined) return undefined
   // A federated queue that the copy lacked would appear to lose its link.
   const federated = new Set<string>(Array.from(linkSubjectsOf(metadata), ({ name }) => name))

@@ -65,14 +65,15 @@ export class Trial {
   }
 }
 
-/** Stops at the first refusal. */
+/** Stops at the first refusal. With `only`, the changes of other queues may be missing. */
 export async function tryCommands(
   metadata: Metadata,
   commands: readonly Command[],
+  only?: QueueSelection,
 ): Promise<Result<Trial, DomainError>> {
   const vhosts = commands.flatMap((command) => vhostOf(metadata, command) ?? [])
   const queuesOf = (state: Metadata) => vhosts.flatMap((vhost) => [...state.queues(vhost)])
-  const selects = concernedQueues(metadata, commands)
+  const selects = concernedQueues(metadata, commands, only)
   const trial = await Trial.open(metadata, vhosts, selects)
   const countIn = (state: Metadata) => vhosts.reduce((sum, vhost) => sum + state.clientQueueCountIn(vhost), 0)
   const isWhole = selects === undefined || countIn(trial.metadata) === countIn(metadata)

@@ -132,7 +132,8 @@ async function policyEffects(
   const groups = Map.groupBy([...queues, ...exchanges], isChanged)
   const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
-  const found = await effectsOfCommands(place, [command])
+  const shownUids = new Set(shown.flatMap((one) => ('after' in one ? [one.before.uid] : [])))
+  const found = await effectsOfCommands(place, [command], ({ uid }) => shownUids.has(uid))
   if (!found.ok) return found
   const textsOf = previewTexts(metadata, found.value)
   const queueEffect = (queue: PreviewedQueue): PolicyEffect => {
