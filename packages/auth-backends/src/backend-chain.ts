@@ -15,7 +15,9 @@ const HOLDS_MS = 40_000
 const ROUTE_REFRESH_MS = 10_000
 
 interface BackendChain {
-  readonly steps: readonly BackendStep[]
+  /** Each list is undefined if it has only the internal backend. The two share their backends' connections. */
+  readonly steps: readonly BackendStep[] | undefined
+  readonly apiSteps: readonly BackendStep[] | undefined
   close(): void
 }
 
@@ -23,7 +25,7 @@ type OpenBackend = AuthBackend & { close(): void }
 
 /** Returns undefined if only the internal backend is used. Throws an error for the operator when a file cannot be used. */
 export function openBackends(config: Config, given: Omit<BackendDependencies, 'holdsMs'>): BackendChain | undefined {
-  if (config.backends === undefined) return undefined
+  if (config.backends === undefined && config.apiBackends === undefined) return undefined
   const dependencies = { ...given, holdsMs: HOLDS_MS }
   const opened = new Map<BackendKind, OpenBackend>()
   const of = ({ kind, isCached }: NamedBackend): AuthBackend | 'internal' => {
@@ -34,11 +36,15 @@ export function openBackends(config: Config, given: Omit<BackendDependencies, 'h
     // A token is verified locally, and a cached login would outlive it.
     return isCached && kind !== 'oauth2' && ttlMs > 0 ? new CachedBackend(backend, { ttlMs, cachesRefusals }) : backend
   }
-  const steps = config.backends.map(({ authn, authz }) => ({ authn: of(authn), authz: authz.map(of) }))
+  const stepsOf = (list: Config['backends']): BackendChain['steps'] =>
+    list?.map(({ authn, authz }) => ({ authn: of(authn), authz: authz.map(of) }))
+  const steps = stepsOf(config.backends)
+  const apiSteps = config.apiBackends === config.backends ? steps : stepsOf(config.apiBackends)
   // A route caches the permission to publish. Dropping the routes makes publishers check it again.
   const timer = setInterval(given.changed, ROUTE_REFRESH_MS).unref()
   return {
     steps,
+    apiSteps,
     close() {
       clearInterval(timer)
       for (const backend of opened.values()) backend.close()

@@ -43,7 +43,7 @@ export class BackendHarness {
       },
     })
     onTestFinished(() => chain?.close())
-    const backend = chain?.steps[0]?.authn
+    const backend = chain?.steps?.[0]?.authn
     if (typeof backend !== 'object') throw new Error('no external backend is configured')
     this.#backend = backend
   }

@@ -36,6 +36,11 @@ export class AuthChain {
     this.#failover = failover
   }
 
+  /** Whether a user can log in with the password and the permissions of the internal database. */
+  get acceptsInternalUsers(): boolean {
+    return this.#steps.some(({ authn, authz }) => authn === 'internal' && authz.length === 0)
+  }
+
   /** `done` is called exactly once, possibly before this returns. */
   logIn(attempt: Attempt, done: (outcome: Outcome) => void): void {
     const steps = this.#steps

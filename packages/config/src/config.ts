@@ -18,7 +18,7 @@ import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf, tlsModeOf } from './clust
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type LogConfig, logConfigOf } from './logging/log-outputs.ts'
 import type { LOG_SETTINGS } from './logging/log-settings.ts'
-import { type BackendConfig, backendsOf, uses } from './login/backend-settings.ts'
+import { type BackendLists, backendListsOf, uses, usesAnywhere } from './login/backend-settings.ts'
 import { type HTTP_BACKEND_SETTINGS, type HttpBackendConfig, httpBackendOf } from './login/http-settings.ts'
 import { type LDAP_SETTINGS, type LdapConfig, ldapOf } from './login/ldap-settings.ts'
 import { type CertificateName, certificateNameOf, type LOGIN_SETTINGS, mechanismsOf } from './login/login-settings.ts'
@@ -75,7 +75,7 @@ type Derived =
   | keyof typeof CLIENT_PROTOCOL_SETTINGS
   | keyof typeof LINK_TLS_SETTINGS
   | keyof typeof LOGIN_SETTINGS
-  | 'backends'
+  | keyof BackendLists
   | 'cachedBackend'
   | keyof typeof HTTP_BACKEND_SETTINGS
   | keyof typeof OAUTH2_SETTINGS
@@ -88,6 +88,7 @@ type Derived =
 
 export interface Config
   extends Omit<SettingValues, Derived>,
+    BackendLists,
     ResourceLimits,
     TlsPorts,
     LogConfig,
@@ -112,8 +113,6 @@ export interface Config
   /** 0 picks a free port. */
   readonly clusterPort: number
   readonly loopbackUsers: readonly string[]
-  /** Undefined: only the internal backend. */
-  readonly backends: readonly BackendConfig[] | undefined
   readonly httpBackend: HttpBackendConfig
   readonly oauth2: Oauth2Config
   /** Undefined: the console asks for a user name and password. */
@@ -219,8 +218,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
   const dataDirectory = absolute(dataDirectoryOf(values, ownHost))
   const { defaultConfigure: configure, defaultWrite: write, defaultRead: read } = values
   const ports = portsOf(values, dependencies, { absolute, readText, problems, warnings })
-  const backends = backendsOf(values, problems)
-  const oauth2 = oauth2Of(values, { absolute, isUsed: uses(backends, 'oauth2'), problems, warnings })
+  const backends = backendConfigsOf(values, { absolute, problems, warnings })
   checkPasswordRules(values, problems)
   const authMechanisms = mechanismsOf(values, findings)
   checkExternal(authMechanisms, ports.clientTls?.asksCertificate === true, warnings)
@@ -244,11 +242,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
       inAll: values.unauthenticatedMax,
       perAddress: values.unauthenticatedPerAddressMax,
     }),
-    backends,
-    httpBackend: httpBackendOf(values, { absolute, problems, warnings }),
-    ldap: ldapOf(values, { absolute, isUsed: uses(backends, 'ldap'), problems, warnings }),
-    oauth2,
-    singleSignOn: singleSignOnOf(values, { oauth2, takesTokens: uses(backends, 'oauth2'), problems, warnings }),
+    ...backends,
     authMechanisms,
     certificateName: certificateNameOf(values),
     ...optionalPathsOf(values, absolute),
@@ -272,6 +266,21 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     staticShovels: dependencies.staticShovels,
     warnings,
   })
+}
+
+function backendConfigsOf(
+  values: SettingValues,
+  context: Findings & { readonly absolute: (path: string) => string },
+): Pick<Config, keyof BackendLists | 'httpBackend' | 'ldap' | 'oauth2' | 'singleSignOn'> {
+  const lists = backendListsOf(values, context.problems)
+  const oauth2 = oauth2Of(values, { ...context, isUsed: usesAnywhere(lists, 'oauth2') })
+  return {
+    ...lists,
+    httpBackend: httpBackendOf(values, context),
+    ldap: ldapOf(values, { ...context, isUsed: usesAnywhere(lists, 'ldap') }),
+    oauth2,
+    singleSignOn: singleSignOnOf(values, { ...context, oauth2, takesTokens: uses(lists.apiBackends, 'oauth2') }),
+  }
 }
 
 function checkExternal(authMechanisms: readonly string[], asksCertificate: boolean, warnings: string[]): void {

@@ -4,7 +4,7 @@
  */
 import type { Config } from './config.ts'
 import type { ConfigEntry } from './file/config-files.ts'
-import { uses } from './login/backend-settings.ts'
+import { usesAnywhere } from './login/backend-settings.ts'
 import { withDependencies } from './rabbitmq/built-in-plugins.ts'
 import { FIXED_LIMITS } from './rabbitmq/fixed-limits.ts'
 import { DIFFERENCES } from './rabbitmq/ignored-keys.ts'
@@ -27,12 +27,6 @@ interface Hazard {
 const OFF = /^(?:false|off)$/i
 
 export const HAZARDS: readonly Hazard[] = [
-  {
-    key: /^http_dispatch\.auth_backends\./,
-    applies: ({ backends }, _, value) => backends !== undefined || !/^(?:rabbit_auth_backend_)?internal$/.test(value),
-    settings: '`http_dispatch.auth_backends.*`',
-    consequence: 'let the users of auth_backends use the HTTP API',
-  },
   {
     key: /\.(?:verify_fun|cacerts|partial_chain|sni_fun|crl_check|crl_cache|crl_sources|psk_identity)(?:\.|$)/,
     harmless: OFF,
@@ -175,7 +169,7 @@ function isOff(name: string, { plugins, pluginListeners }: Config): boolean {
 /** True if the listener or authentication backend that the key belongs to is enabled. */
 function isInUse(config: Config, key: string): boolean {
   const backend = (['ldap', 'http', 'oauth2'] as const).find((kind) => key.startsWith(`auth_${kind}.`))
-  if (backend !== undefined) return uses(config.backends, backend)
+  if (backend !== undefined) return usesAnywhere(config, backend)
   if (key.startsWith('ssl_options.')) return config.clientTls !== undefined
   if (key.startsWith('web_'))
     return config.pluginListeners.some(({ setting }) => setting === `${key.split('.')[0]}.ssl.port`)

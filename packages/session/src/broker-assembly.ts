@@ -88,6 +88,8 @@ export interface BrokerOptions {
   readonly hash: PasswordHash
   /** The authentication backends in order; undefined for internal users only. */
   readonly backends?: readonly BackendStep[] | undefined
+  /** The same for the HTTP API. */
+  readonly apiBackends?: readonly BackendStep[] | undefined
   readonly noteLogin?: NoteLogin | undefined
   /** Receives the spans of traced queues. */
   readonly spans?: SpanSink | undefined
@@ -174,13 +176,20 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
   return { context, memory, transactions, commits, sharedRoutes: routes }
 }
 
-function loginServices(options: BrokerOptions): Pick<BrokerContext, 'authenticator' | 'failedLogins' | 'logins'> {
+function loginServices(
+  options: BrokerOptions,
+): Pick<BrokerContext, 'authenticator' | 'failedLogins' | 'logins' | 'apiLogins'> {
   const { metadata, timers, hash, config } = options
   const authenticator = new Authenticator({ hash, loopbackUsers: config.loopbackUsers })
   const failover = { timers, withinMs: config.loginFailoverMs }
   const chainOf = (steps: readonly BackendStep[] | undefined): AuthChain | undefined =>
     steps && new AuthChain(authenticator, metadata, steps, failover)
-  return { authenticator, failedLogins: new FailedLogins(), logins: chainOf(options.backends) }
+  return {
+    authenticator,
+    failedLogins: new FailedLogins(),
+    logins: chainOf(options.backends),
+    apiLogins: chainOf(options.apiBackends),
+  }
 }
 
 /** The queue directory and the services that it calls, which in turn publish through it. */

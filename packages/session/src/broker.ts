@@ -16,6 +16,7 @@ import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
 import {
   type Cause,
+  fail,
   type NodeId,
   present,
   type QueueUid,
@@ -231,16 +232,20 @@ export class Broker {
     return connection
   }
 
-  /** Authenticates an HTTP request. `done` may be called at once; it is delayed for an address with many failed logins. */
+  /**
+   * Authenticates an HTTP request with the backends of the HTTP API. Without `request` it checks a password for ctl, with
+   * those of the protocols. `done` may be called at once; it is delayed for an address with many failed logins.
+   */
   login(
     credentials: Credentials,
     peerHost: string,
     done: (login: Result<Principal, LoginError>) => void,
-    isProxied = false,
+    request?: { readonly isProxied: boolean },
   ): void {
-    const { authenticator, metadata, logins, noteLogin, failedLogins, clock, config } = this.#context
+    const { authenticator, metadata, noteLogin, failedLogins, clock, config } = this.#context
+    const logins = request === undefined ? this.#context.logins : this.#context.apiLogins
     const decided = (outcome: Result<Principal, LoginError>): void => {
-      const login = authenticator.refuseIfProxied(outcome, isProxied)
+      const login = authenticator.refuseIfProxied(outcome, request?.isProxied === true)
       if (login.ok) this.counters.loggedIn('http', login.value.name, clock.wallMs())
       else this.counters.logins.http.failed += 1
       // Every request is a login, so only failures are recorded.
@@ -254,9 +259,11 @@ export class Broker {
     else logins.logIn({ ...credentials, peerHost }, decided)
   }
 
-  /** Authenticates an HTTP request that has a console session. */
+  /** Authenticates an HTTP request that has the console session of an internal user. */
   admit(user: string, peerHost: string, isProxied = false): Result<UserRecord, LoginError> {
-    const { authenticator, metadata } = this.#context
+    const { authenticator, metadata, apiLogins } = this.#context
+    // The session may have begun on a node with other backends, or before they were changed.
+    if (apiLogins?.acceptsInternalUsers === false) return fail({ kind: 'unknownUser', user })
     return authenticator.refuseIfProxied(authenticator.admit(metadata.current, user, peerHost), isProxied)
   }
 

@@ -1,11 +1,12 @@
 // Users of a real directory: OpenLDAP's slapd, where Debian has it.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { startBroker } from '@warren/server'
 import { Authority } from '@warren/testkit/certificates'
-import { type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
+import { freePort, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import { hasSlapd, type Slapd, startSlapd } from '@warren/testkit/services'
 import { connect } from 'amqplib'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 
 const person = (name: string): string => `dn: cn=${name},ou=people,dc=example,dc=org
 objectClass: inetOrgPerson
@@ -123,6 +124,59 @@ describe.runIf(hasSlapd)('slapd', () => {
     } finally {
       await other.close()
     }
+  })
+
+  const settings = () => ({
+    'auth_ldap.servers.1': '127.0.0.1',
+    'auth_ldap.port': directory.port,
+    'auth_ldap.user_dn_pattern': 'cn=\u0024{username},ou=people,dc=example,dc=org',
+    'auth_ldap.queries.tags': `[{administrator, ${ADMINS}}]`,
+  })
+
+  test.each([
+    ['ldap', 'internal', 'ann:annpass', 'guest:guest'],
+    ['internal', 'ldap', 'guest:guest', 'ann:annpass'],
+  ])('the HTTP API uses %s while the protocols use %s', async (ofApi, ofProtocols, person, application) => {
+    const lists = { 'http_dispatch.auth_backends.1': ofApi, 'auth_backends.1': ofProtocols }
+    const broker = await startBroker({ http: true, settings: { ...settings(), ...lists } })
+    onTestFinished(() => broker.stop())
+    const api = `${new URL(broker.httpUrl).origin}/api`
+    const declare = (login: string) =>
+      fetch(`${api}/queues/%2F/q`, {
+        method: 'PUT',
+        headers: { authorization: `Basic ${btoa(login)}` },
+        body: '{"durable":true}',
+      })
+    expect((await declare(person)).status).toBe(201)
+    expect((await declare(application)).status).toBe(401)
+    const { host } = new URL(broker.url)
+    await (await connect(`amqp://${application}@${host}`)).close()
+    await expect(connect(`amqp://${person}@${host}`)).rejects.toThrow('ACCESS_REFUSED')
+  })
+
+  test("after a change of the HTTP API's backends, ctl still checks internal users, and their sessions end", async () => {
+    const [file, port] = [join(authority.folder, 'api.conf'), await freePort()]
+    writeFileSync(file, '')
+    const flags = ['--config', file, '--http-host', '127.0.0.1', '--http-port', String(port)]
+    const other = await startCluster(1, { joined: false, flags })
+    onTestFinished(() => other.close())
+    const url = `http://127.0.0.1:${port}/api/session`
+    const signIn = async (username: string, password: string): Promise<string> => {
+      const { headers } = await fetch(url, { method: 'POST', body: JSON.stringify({ username, password }) })
+      return headers.get('set-cookie')?.split(';')[0] ?? ''
+    }
+    const userOf = async (cookie: string) => (await (await fetch(url, { headers: { cookie } })).json())?.name
+    const guest = await signIn('guest', 'guest')
+    expect(await userOf(guest)).toBe('guest')
+
+    const lines = Object.entries({ ...settings(), 'http_dispatch.auth_backends.1': 'ldap' })
+    writeFileSync(file, lines.map((line) => line.join(' = ')).join('\n'))
+    await other.node(1).stop()
+    await other.node(1).start()
+    expect(await userOf(guest)).toBeUndefined()
+    expect(await userOf(await signIn('ann', 'annpass'))).toBe('ann')
+    await other.node(1).mustCtl('authenticate_user', 'guest', 'guest')
+    await expect(other.node(1).mustCtl('authenticate_user', 'ann', 'annpass')).rejects.toThrow()
   })
 
   test('an internal user logs in while the LDAP server is frozen', async () => {

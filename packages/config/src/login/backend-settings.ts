@@ -1,4 +1,4 @@
-/** The authentication backends: RabbitMQ's keys `auth_backends.*` and `auth_cache.*`. */
+/** The authentication backends: RabbitMQ's keys `auth_backends.*`, `http_dispatch.auth_backends.*` and `auth_cache.*`. */
 
 import { duration } from '../values/amount.ts'
 import { family, single, type ValuesOf } from '../values/setting.ts'
@@ -75,6 +75,13 @@ export const BACKEND_SETTINGS = {
     defaultText: 'internal',
     text: 'The authentication backends, tried in this order: `auth_backends.1 = internal`, `auth_backends.2 = ldap`. With `auth_backends.1.authn = ldap` and `auth_backends.1.authz = internal` one backend authenticates and the other authorizes.',
   }),
+  apiBackends: family({
+    key: 'http_dispatch.auth_backends',
+    memberName: 'number',
+    type: oneOf(KINDS, 'ldap'),
+    defaultText: '`auth_backends`',
+    text: 'The authentication backends of the HTTP API, the console and the Prometheus endpoint, in the form of `auth_backends`.',
+  }),
   cachedBackend: family({
     key: 'auth_cache.cached_backend',
     memberName: 'authn or authz',
@@ -101,18 +108,38 @@ export function uses(backends: readonly BackendConfig[] | undefined, kind: Backe
   return backends?.some(({ authn, authz }) => [authn, ...authz].some((one) => one.kind === kind)) === true
 }
 
-/** Returns undefined if only the internal backend is used. */
-export function backendsOf(
-  { backends, cachedBackend }: Pick<ValuesOf<typeof BACKEND_SETTINGS>, 'backends' | 'cachedBackend'>,
+/** Each list is undefined if it has only the internal backend. */
+export interface BackendLists {
+  /** For the messaging protocols, also over WebSocket, and for ctl. */
+  readonly backends: readonly BackendConfig[] | undefined
+  /** For the HTTP API, the console and the metrics. It is the same object as `backends` unless it is configured. */
+  readonly apiBackends: readonly BackendConfig[] | undefined
+}
+
+type BackendValues = Pick<ValuesOf<typeof BACKEND_SETTINGS>, 'backends' | 'apiBackends' | 'cachedBackend'>
+
+export function usesAnywhere({ backends, apiBackends }: BackendLists, kind: BackendKind): boolean {
+  return uses(backends, kind) || uses(apiBackends, kind)
+}
+
+export function backendListsOf(values: BackendValues, problems: string[]): BackendLists {
+  const backends = backendsOf('backends', values, problems)
+  const hasOwn = (values.apiBackends?.size ?? 0) > 0
+  return { backends, apiBackends: hasOwn ? backendsOf('apiBackends', values, problems) : backends }
+}
+
+function backendsOf(
+  list: keyof BackendLists,
+  values: BackendValues,
   problems: string[],
 ): readonly BackendConfig[] | undefined {
+  const { [list]: backends, cachedBackend } = values
+  const { key } = BACKEND_SETTINGS[list]
   if (backends === undefined || backends.size === 0) return undefined
   const cached = (role: 'authn' | 'authz'): NamedBackend => {
     const kind = cachedBackend?.get(role) ?? cachedBackend?.get('')
     if (kind !== undefined && kind !== 'cache') return { kind, isCached: true }
-    problems.push(
-      `auth_backends: cache needs auth_cache.cached_backend${kind === 'cache' ? ', which cannot be cache' : ''}`,
-    )
+    problems.push(`${key}: cache needs auth_cache.cached_backend${kind === 'cache' ? ', which cannot be cache' : ''}`)
     return { kind: 'internal', isCached: false }
   }
   const named = (kind: BackendKind | 'cache', role: 'authn' | 'authz'): NamedBackend =>
@@ -121,7 +148,7 @@ export function backendsOf(
   for (const [member, kind] of backends) {
     const [, number, role] = MEMBER.exec(member) ?? []
     if (number === undefined) {
-      problems.push(`auth_backends.${member}: expected auth_backends.1, auth_backends.1.authn or auth_backends.1.authz`)
+      problems.push(`${key}.${member}: expected ${key}.1, ${key}.1.authn or ${key}.1.authz`)
       continue
     }
     const step = steps.get(Number(number)) ?? {}
@@ -132,7 +159,7 @@ export function backendsOf(
   const chain = [...steps]
     .sort(([a], [b]) => a - b)
     .map(([number, { both, authn = both, authz }]) => {
-      if (authn === undefined) problems.push(`auth_backends.${number}.authz needs auth_backends.${number}.authn`)
+      if (authn === undefined) problems.push(`${key}.${number}.authz needs ${key}.${number}.authn`)
       // A backend that does both needs no second login, for which it would lack the password or token.
       const isSame = authz === undefined || authz.kind === authn?.kind
       return { authn: authn ?? { kind: 'internal', isCached: false }, authz: isSame ? [] : [authz] } as const

@@ -115,7 +115,7 @@ export interface SingleSignOnConfig {
 
 interface Dependencies extends Findings {
   readonly oauth2: Oauth2Config
-  /** The `oauth2` backend is used. */
+  /** The HTTP API uses the `oauth2` backend. */
   readonly takesTokens: boolean
 }
 
@@ -147,7 +147,10 @@ export function singleSignOnOf(
     warnings.push(`management.oauth_enabled: single sign-on is off because ${missing} is missing`)
     return undefined
   }
-  if (!takesTokens) warnings.push('management.oauth_enabled: tokens are refused unless auth_backends includes oauth2')
+  if (!takesTokens)
+    warnings.push(
+      'management.oauth_enabled: tokens are refused unless auth_backends includes oauth2, or http_dispatch.auth_backends if that is set',
+    )
   // Without an audience Auth0 issues an opaque token, which no backend can verify.
   const audience = id === undefined ? [] : [['audience', id] as const]
   const parameters = options.family('oauth_authorization_endpoint_params') ?? values.signOnParameters ?? []

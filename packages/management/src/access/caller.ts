@@ -37,7 +37,7 @@ export async function authenticate(
 ): Promise<Caller> {
   if (credentials === undefined) throw new HttpError(401, undefined, CHALLENGE)
   const peerHost = request.socket.remoteAddress ?? ''
-  const login = await app.login(credentials, peerHost, isProxied(request.headers))
+  const login = await app.login(credentials, peerHost, { isProxied: isProxied(request.headers) })
   if (login.ok) {
     const user = login.value
     if (user.permissions !== undefined) await lookUpVhosts(app, user, user.permissions)

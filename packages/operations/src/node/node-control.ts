@@ -227,8 +227,15 @@ export interface AppControl {
   >
   readonly savedMessages: Pick<SavedMessages, 'list' | 'republish' | 'discard' | 'keptCount'>
 
-  /** Checks the password, and that the user may log in from that address. A proxied request is never local. */
-  login(credentials: Credentials, peerHost: string, isProxied?: boolean): Promise<Result<Principal, LoginError>>
+  /**
+   * Checks the password, and that the user may log in from that address. With `request`, the backends of the HTTP API
+   * decide, and a proxied request is never local.
+   */
+  login(
+    credentials: Credentials,
+    peerHost: string,
+    request?: { readonly isProxied: boolean },
+  ): Promise<Result<Principal, LoginError>>
   /** The same without a password, for a user who has a session. */
   admit(user: string, peerHost: string, isProxied?: boolean): Result<UserRecord, LoginError>
   /** This node's gauges and counters. O(channels + queues in use). */

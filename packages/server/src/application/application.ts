@@ -105,7 +105,7 @@ export interface Application extends ApplicationCore {
 export async function startApplication(options: ApplicationOptions): Promise<Result<Application, ApplicationRefusal>> {
   const { config, self, log } = options
   // Imported late, because the LDAP and OAuth 2 libraries take memory that most nodes can save.
-  const external = config.backends && (await import('@warren/auth-backends'))
+  const external = (config.backends ?? config.apiBackends) && (await import('@warren/auth-backends'))
   let progressWritten: (() => Promise<void>) | undefined
   let definitions: DefinitionMemory | undefined
   return startInOrder(
@@ -194,6 +194,7 @@ function openServices(
     extensions: [MqttService],
     config: brokerConfig(config),
     backends: backends?.steps,
+    apiBackends: backends?.apiSteps,
     spans,
     hash: NODE_PASSWORD_HASH,
     secrets: NODE_SECRETS,

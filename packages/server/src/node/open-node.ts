@@ -231,7 +231,7 @@ async function openEndpoint(
 
 type SetupConfig = Pick<
   Config,
-  'loopbackUsers' | 'nodeName' | 'backends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'
+  'loopbackUsers' | 'nodeName' | 'backends' | 'apiBackends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'
 >
 
 const GUEST_PASSWORD = 'guest'
@@ -249,7 +249,8 @@ function invite(
   const port =
     listeners.find(({ protocol }) => protocol === 'https') ?? listeners.find(({ protocol }) => protocol === 'http')
   if (app === undefined || port === undefined || !needsAdministrator(app, node.id)) return undefined
-  if (config.backends !== undefined || config.defaultPassword !== GUEST_PASSWORD) return undefined
+  if ((config.backends ?? config.apiBackends) !== undefined || config.defaultPassword !== GUEST_PASSWORD)
+    return undefined
   if (config.definitionsFile !== undefined) return undefined
   const setupLink = new SetupLink(node.id)
   const everywhere = ['[::]', '::', '0.0.0.0']

@@ -245,8 +245,12 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.metadata.forget(id, resolve))
   }
 
-  login(credentials: Credentials, peerHost: string, isProxied?: boolean): Promise<Result<Principal, LoginError>> {
-    return new Promise((done) => this.#application.broker.login(credentials, peerHost, done, isProxied))
+  login(
+    credentials: Credentials,
+    peerHost: string,
+    request?: { readonly isProxied: boolean },
+  ): Promise<Result<Principal, LoginError>> {
+    return new Promise((done) => this.#application.broker.login(credentials, peerHost, done, request))
   }
 
   admit(user: string, peerHost: string, isProxied?: boolean): Result<UserRecord, LoginError> {

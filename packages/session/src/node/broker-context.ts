@@ -39,6 +39,8 @@ export interface BrokerContext {
   readonly noteLogin: NoteLogin
   /** Undefined if only internal users can log in. */
   readonly logins: AuthChain | undefined
+  /** The same for the HTTP API. */
+  readonly apiLogins: AuthChain | undefined
   readonly connectionLimiter: ConnectionLimiter
   readonly meters: PublishMeters
   readonly firehose: Firehose
