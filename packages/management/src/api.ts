@@ -7,7 +7,7 @@ import { domainErrorProblems } from '@warren/model'
 import { type AppControl, type Intent, type NodeControl, nextSlice } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { ACCESS_HEADER, accessDigest } from './access/access-digest.ts'
-import { authenticate, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
+import { authenticate, hasBearerToken, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
 import { CookieCipher } from './access/cookie-cipher.ts'
 import { requirePasswordsEnabled, requireRouteEnabled } from './access/restrictions.ts'
 import { CONSOLE_HEADER, type SessionOptions, Sessions } from './access/sessions.ts'
@@ -16,7 +16,7 @@ import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import type { Call } from './endpoint/call.ts'
 import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
 import { intentOf } from './endpoint/intent.ts'
-import { type CorsOptions, corsHeaders } from './http/cors.ts'
+import { type CorsOptions, corsHeaders, requireOwnSite } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
 import { type Reply, send, withSecurityHeaders } from './http/reply.ts'
 import { isObject, RequestBodies } from './http/request-body.ts'
@@ -171,6 +171,7 @@ export class Api {
     if (declared === undefined) throw new HttpError(405, undefined, { allow })
     requireRouteEnabled(this.#options.restrictions, method, route)
     if (intent.kind !== 'run' && declared.hasDryRun !== true) throw missing('this route has no dry run')
+    requireOwnSite(request, this.#options.cors)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
     return this.#run(
       declared,
@@ -194,7 +195,7 @@ export class Api {
     const auth = url.pathname.includes(`${PREFIX}/definitions`) ? query.get('auth') : null
     const isBasic = auth !== null || request.headers.authorization !== undefined
     const signedIn = isBasic ? undefined : await this.#sessions.authenticate(app, request)
-    const hasToken = auth === null && /^bearer /i.test(request.headers.authorization ?? '')
+    const hasToken = auth === null && hasBearerToken(request)
     if (signedIn === undefined && !hasToken) requirePasswordsEnabled(this.#options.restrictions)
     const caller = signedIn ?? (await authenticate(app, request, auth === null ? undefined : splitCredentials(auth)))
     this.#users.set(request, caller.user.name)

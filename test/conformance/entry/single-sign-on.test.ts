@@ -5,7 +5,7 @@ import { startBroker } from '@warren/server'
 import { chromiumPath, visit } from '@warren/testkit/browser'
 import { Authority } from '@warren/testkit/certificates'
 import { freePort, type ProcessCluster, startCluster } from '@warren/testkit/nodes'
-import { TestIdentityProvider } from '@warren/testkit/services'
+import { hasHaproxy, startHttpProxy, TestIdentityProvider } from '@warren/testkit/services'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const OWN = { 'x-warren-console': '1' }
@@ -97,6 +97,60 @@ test('a portal can post a token only with idp_initiated, which needs no client i
   const button = await fetch(`${own}api/session/provider`, { method: 'POST', headers, body: `{"page":"${own}"}` })
   expect((await button.json()).address).toBe(provider.address)
 })
+
+test('the Authorization header names the user of the console, if it is valid and grants a tag', async () => {
+  const cookie = cookieOf(await signIn())
+  const session = async (authorization: string) =>
+    (await fetch(`${base}api/session`, { headers: { ...OWN, cookie, authorization } })).json()
+  const tags = ['administrator']
+  expect(await session(`Bearer ${await provider.accessToken()}`)).toEqual({ name: 'ann', tags, from_header: true })
+  expect(await session(`Basic ${btoa('guest:guest')}`)).toEqual({ name: 'guest', tags, from_header: true })
+  provider.scope = 'rabbitmq.read:*/*'
+  for (const header of [`Bearer ${await provider.accessToken()}`, 'Bearer invalid', 'Negotiate abc'])
+    expect(await session(header), header).toBeNull()
+})
+
+test('with disable_basic_auth, a password in the Authorization header does not open the console', async () => {
+  const broker = await startBroker({ http: true, settings: { 'management.disable_basic_auth': true } })
+  onTestFinished(() => broker.stop())
+  const headers = { authorization: `Basic ${btoa('guest:guest')}` }
+  expect(await (await fetch(`${new URL(broker.httpUrl).origin}/api/session`, { headers })).json()).toBeNull()
+})
+
+test.each([
+  ['cross-site', 'https://other.example', 'text/plain', 403],
+  ['same-site', 'https://other.example', 'multipart/form-data; boundary=x', 403],
+  ['cross-site', 'https://app.example', 'text/plain', 200],
+  ['cross-site', 'https://other.example', 'application/json', 200],
+  ['same-origin', 'https://console.example', 'text/plain', 200],
+])('a %s POST from %s with the type %s and an Authorization header gets %i', async (site, origin, type, status) => {
+  const settings = { 'management.cors.allow_origins.1': 'https://app.example' }
+  const broker = await startBroker({ http: true, settings })
+  onTestFinished(() => broker.stop())
+  const authorization = `Basic ${btoa('guest:guest')}`
+  const response = await fetch(`${new URL(broker.httpUrl).origin}/api/exchanges/%2F/amq.direct/publish`, {
+    method: 'POST',
+    headers: { authorization, origin, 'sec-fetch-site': site, 'content-type': type },
+    body: JSON.stringify({ properties: {}, routing_key: 'q', payload: 'x', payload_encoding: 'string' }),
+  })
+  expect(response.status).toBe(status)
+})
+
+test.runIf(hasHaproxy && chromiumPath() !== undefined)(
+  'the console opens behind a proxy that adds a token',
+  async () => {
+    const rule = `http-request set-header Authorization "Bearer ${await provider.accessToken()}"`
+    const proxy = await startHttpProxy(Number(new URL(base).port), [rule])
+    onTestFinished(proxy.stop)
+    const visited = await visit(`http://127.0.0.1:${proxy.port}/`)
+    onTestFinished(() => visited.close())
+    await visited.page.goto(`http://127.0.0.1:${proxy.port}/`)
+    await visited.page.locator('summary', { hasText: 'ann' }).click()
+    await visited.page.getByText('Signed in by a proxy').waitFor()
+    expect(await visited.page.getByRole('button', { name: 'Sign out' }).count()).toBe(0)
+    expect(visited.complaints).toEqual([])
+  },
+)
 
 test('a code without the cookie of its browser is worth nothing', async () => {
   const answer = await signIn({ keepsCookie: false })

@@ -58,6 +58,10 @@ async function lookUpVhosts(app: AppControl, user: Principal, permissions: Backe
   await new Promise<void>((settled) => permissions.settle(settled))
 }
 
+export function hasBearerToken({ headers }: IncomingMessage): boolean {
+  return /^bearer /i.test(headers.authorization ?? '')
+}
+
 function credentialsOf(request: IncomingMessage): { user: string; password: string } | undefined {
   const header = request.headers.authorization
   if (header === undefined) return undefined

@@ -6,11 +6,11 @@ import { z } from 'zod'
 import { HttpError } from '../http/http-error.ts'
 import { json, type Reply } from '../http/reply.ts'
 import { jsonObject, readBody, textOf } from '../http/request-body.ts'
-import { authenticate, requireTag } from './caller.ts'
+import { authenticate, type Caller, hasBearerToken, hasTag, requireTag } from './caller.ts'
 import type { CookieCipher } from './cookie-cipher.ts'
 import { requirePasswordsEnabled } from './restrictions.ts'
 import { requireConsoleHeader, type SessionOptions, type Sessions } from './sessions.ts'
-import { redirect, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
+import { redirect, refused, SIGNED_IN_PATH, SIGNED_OUT_PATH, SingleSignOn } from './single-sign-on.ts'
 
 /** Large enough for an access token as the password. */
 const BODY_BYTES_MAX = 64 * 1024
@@ -25,7 +25,7 @@ export const SIGN_IN_ROUTES = {
   '/auth': { GET: { needs: 'nobody', summary: 'Get the OAuth 2 settings for browsers' } },
   '/login': { POST: { needs: 'nobody', summary: 'Check a username and password', body: CREDENTIALS, bodyType: FORM } },
   '/session': {
-    GET: { needs: 'nobody', summary: 'Get the user of the console session, or null' },
+    GET: { needs: 'nobody', summary: 'Get the user of the Authorization header or the console session, or null' },
     POST: { needs: 'nobody', summary: 'Start a console session', body: CREDENTIALS },
     DELETE: { needs: 'nobody', summary: 'End the console session', body: PAGE.partial(), status: [200, 204] },
   },
@@ -81,8 +81,19 @@ export class SignIn {
     if (request.method === 'POST') return this.#signIn(app, request)
     if (request.method === 'DELETE') return this.#signOut(app, request)
     if (request.method !== 'GET') throw new HttpError(405, undefined, { allow: 'GET, POST, DELETE, OPTIONS' })
-    const user = (await this.#sessions.authenticate(app, request))?.user
-    return json(user === undefined ? null : { name: user.name, tags: user.tags })
+    // As on every other route, the header takes precedence over the cookie.
+    const hasHeader = request.headers.authorization !== undefined
+    const caller = await (hasHeader ? this.#callerOfHeader(app, request) : this.#sessions.authenticate(app, request))
+    if (caller === undefined) return json(null)
+    const { name, tags } = caller.user
+    return json(hasHeader ? { name, tags, from_header: true } : { name, tags })
+  }
+
+  /** A proxy that signs the user in adds the header to every request, so the console needs no cookie. */
+  async #callerOfHeader(app: AppControl, request: IncomingMessage): Promise<Caller | undefined> {
+    if (this.#options.restrictions.refusesPasswords && !hasBearerToken(request)) return undefined
+    const caller = await authenticate(app, request).catch(refused)
+    return caller !== undefined && hasTag(caller, 'management') ? caller : undefined
   }
 
   async #signIn(app: AppControl, request: IncomingMessage): Promise<Reply> {

@@ -142,7 +142,8 @@ export function redirect(location: string, headers: Readonly<Record<string, stri
   return { kind: 'empty', status: 302, headers: { location, 'cache-control': 'no-store', ...headers } }
 }
 
-function refused(error: unknown): undefined {
+/** Turns the refusal of a request into undefined. */
+export function refused(error: unknown): undefined {
   if (!(error instanceof HttpError)) throw error
 }
 

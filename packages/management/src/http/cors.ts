@@ -1,5 +1,6 @@
 /** CORS: the origins that may call the API from a browser (`management.cors.*`). */
 import type { IncomingMessage } from 'node:http'
+import { HttpError } from './http-error.ts'
 
 export interface CorsOptions {
   /** `https://console.example:8443`; `*` stands for all. */
@@ -26,4 +27,20 @@ export function corsHeaders(
     'access-control-max-age': String(maxAgeSeconds),
     ...(wanted === undefined ? {} : { 'access-control-allow-headers': wanted }),
   }
+}
+
+/** A browser sends a POST with one of these types, or with none, to any site without a preflight request. */
+const FORM_TYPES = /^(?:$|text\/plain|multipart\/form-data|application\/x-www-form-urlencoded)/i
+
+/**
+ * Prevents cross-site request forgery. A proxy that signs the user in, and a browser that remembers a password, add
+ * `Authorization` also to a form that a page of another site posts.
+ */
+export function requireOwnSite({ headers, method }: IncomingMessage, { origins }: CorsOptions): void {
+  if (method !== 'POST' || headers.authorization === undefined) return
+  if (!FORM_TYPES.test(headers['content-type'] ?? '')) return
+  if (headers['sec-fetch-site'] !== 'cross-site' && headers['sec-fetch-site'] !== 'same-site') return
+  if (origins.includes('*') || origins.includes(headers.origin ?? '')) return
+  const reason = 'the request comes from a page whose origin is not in management.cors.allow_origins'
+  throw new HttpError(403, { error: 'forbidden', reason })
 }

@@ -107,7 +107,7 @@ export interface Responses {
 
   'GET /auth': api.OAuthSettings
   'POST /login': 'ok'
-  'GET /session': api.Identity | null
+  'GET /session': (api.Identity & { readonly from_header?: true }) | null
   'POST /session': api.Identity
   'DELETE /session': { readonly address: string }
   'POST /session/provider': { readonly address: string }

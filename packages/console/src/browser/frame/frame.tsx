@@ -249,9 +249,13 @@ function Preferences(): JSX.Element {
           word={(value) => (value === 'system' ? 'system default' : value)}
         />
         <p class="quiet">{user.value?.tags.join(', ')}</p>
-        <button type="button" onClick={() => void signOut()}>
-          Sign out
-        </button>
+        {user.value?.from_header === true ? (
+          <small class="quiet">Signed in by a proxy or by the browser. Sign out there.</small>
+        ) : (
+          <button type="button" onClick={() => void signOut()}>
+            Sign out
+          </button>
+        )}
       </div>
     </details>
   )

@@ -13,8 +13,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   late: 'This sign-in has expired or was started in another browser. Try again.',
   provider: 'The identity provider did not return a token. See the node’s log for details.',
   refused: 'The identity provider’s token was rejected. See the node’s log for details.',
-  permissions:
-    'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
+  rights: 'Your token does not grant access to the console. A scope such as “rabbitmq.tag:management” is required.',
 }
 
 export function SignInPage({ isAgain }: { readonly isAgain: boolean }): JSX.Element {

@@ -5,6 +5,8 @@ import { callApi, whenAccessChanged, whenSignedOut } from './api.ts'
 export interface User {
   readonly name: string
   readonly tags: readonly string[]
+  /** A proxy or the browser sends the credentials with every request, so the console cannot sign the user out. */
+  readonly from_header?: true
 }
 
 /** Undefined when signed out, null while loading. */
