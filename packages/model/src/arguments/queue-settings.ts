@@ -15,6 +15,7 @@ import type {
   SettingDormancy,
   StreamSettings,
 } from '../schema/record.ts'
+import { resolveDeliveryLimit } from './classic-delivery-limit.ts'
 import { keepDroppedPolicy } from './dropped-queue.ts'
 import { ALL_SETTINGS, NAMED_SETTINGS, SETTINGS, type SettingValues } from './setting-table.ts'
 import {
@@ -100,7 +101,8 @@ function mergedSettings(
   const declared = overridden === undefined ? given : given.filter(({ name }) => name !== overridden)
   // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
   const priorityMax = effectiveValue(SETTINGS.maxPriority, declared)
-  const policy = keepDroppedPolicy(declared, priorityMax === undefined ? definition : withoutGroupKey(definition))
+  const resolved = resolveDeliveryLimit(declared, definition)
+  const policy = keepDroppedPolicy(declared, priorityMax === undefined ? resolved : withoutGroupKey(resolved))
   const get = <Value>(setting: ValueSource<Value>) => effectiveValue(setting, declared, policy)
   const type = queueTypeOf(declared)
   const values = effectiveValues(type, declared, policy)

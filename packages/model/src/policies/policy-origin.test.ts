@@ -64,7 +64,7 @@ test('a policy keeps its origin until it is deleted', () => {
 
   replica.do(clearPolicy('p'))
   replica.do(written(LIMITS))
-  expect(settingsOf(replica).deliveryLimit).toBe(3)
+  expect(settingsOf(replica).messagesMax).toBe(7)
 })
 
 describe('a key that is added to an imported policy (ORIGIN-1)', () => {
@@ -126,7 +126,8 @@ describe('a key that is added to an imported policy (ORIGIN-1)', () => {
 
     partition.merge()
 
-    expect(settingsOf(partition.won)).toMatchObject({ messagesMax: 7, deliveryLimit: 3 })
+    expect(settingsOf(partition.won)).toMatchObject({ messagesMax: 7 })
+    expect(originOf(partition.won).keepsClassicQueues).toBe(true)
   })
 })
 

@@ -1,13 +1,15 @@
 /** The policies of one vhost, ranked by precedence. */
 
 import { assert, type PolicyName, type VhostName } from '@warren/kernel'
+import { withSafeDeliveryLimit } from '../arguments/classic-delivery-limit.ts'
 import { TARGET_GROUP_SIZE_KEY } from '../arguments/settings/setting.ts'
 import { wasExcludedByKey } from '../formats/old-definitions.ts'
 import { followsOldRule } from '../formats/old-rules.ts'
 import { compilePattern, type Pattern } from '../patterns/pattern.ts'
 import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
-import type { PolicyDefinition, PolicyRecord, QueueType } from '../schema/record.ts'
+import type { PolicyDefinition, PolicyRecord, PolicyTarget, QueueType } from '../schema/record.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { appliedDefinition, isApplicableTo } from './policy-origin.ts'
 
 /**
@@ -72,6 +74,7 @@ export class Policy {
   /** Queues share their settings by the identity of a definition, so each is derived only once. */
   readonly #applied: Partial<Record<QueueType, PolicyDefinition>> = {}
   #withoutGroupSize: PolicyDefinition | undefined = undefined
+  #withSafeLimit: PolicyDefinition | undefined = undefined
   readonly #featureFlags: ReadonlySet<string>
 
   constructor(record: PolicyRecord, featureFlags: ReadonlySet<string>) {
@@ -101,6 +104,10 @@ export class Policy {
   appliedTo(type: QueueType): PolicyDefinition {
     const applied = this.#applied[type] ?? appliedDefinition(type, this.record)
     this.#applied[type] = applied
+    if (type === 'classic' && !discardsAtDeliveryLimit(this.record.applyTo, this.#featureFlags)) {
+      this.#withSafeLimit ??= withSafeDeliveryLimit(applied)
+      return this.#withSafeLimit
+    }
     if (applied[TARGET_GROUP_SIZE_KEY] === undefined || !followsOldRule(this.#featureFlags, 'targetGroupSizeIsIgnored'))
       return applied
 
@@ -115,6 +122,11 @@ export class Policy {
     const theirs = other.record
     return priority === theirs.priority ? name < theirs.name : priority > theirs.priority
   }
+}
+
+/** Whether the `delivery-limit` of a policy with this target may discard the messages of classic queues (CLASSICLIMIT-1). */
+function discardsAtDeliveryLimit(applyTo: PolicyTarget, featureFlags: ReadonlySet<string>): boolean {
+  return applyTo === 'classic_queues' || !hasCapability(featureFlags, 'safeClassicDeliveryLimit')
 }
 
 /** As in RabbitMQ, a policy's empty pattern matches every name, unlike a permission's. */

@@ -3,7 +3,7 @@
  * flag of a release stands for many subjects. A command, queue argument, policy key or exchange type that is only
  * refused without its flag needs no row: its own declaration names the flag.
  */
-import type { FeatureFlag } from '../schema/feature-flags.ts'
+import { type FeatureFlag, WARREN_0_8 } from '../schema/feature-flags.ts'
 
 interface CapabilityRow {
   readonly flag: FeatureFlag
@@ -11,7 +11,13 @@ interface CapabilityRow {
   readonly without: string
 }
 
-const CAPABILITIES = {} as const satisfies Record<string, CapabilityRow>
+const CAPABILITIES = {
+  safeClassicDeliveryLimit: {
+    flag: WARREN_0_8,
+    without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",
+  },
+  equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
+} as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES
 

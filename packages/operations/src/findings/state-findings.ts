@@ -3,6 +3,7 @@ import { tableLookup } from '@warren/codec'
 import {
   initialMajority,
   isBelowMinimum,
+  hasCapability,
   keyExcludingClassic,
   type Metadata,
   nodeGroupCount,
@@ -121,7 +122,7 @@ export function policyFindings(queue: QueueRecord, metadata: Metadata): readonly
     const isClassic = queue.settings.type === 'classic'
     const hasRabbitmqMeaning = rabbitmqVersion !== undefined && !(isClassic && keepsClassicQueues)
     if (hasRabbitmqMeaning) continue
-    const key = isClassic ? keyOnlyWarrenApplies(queue, record) : ignoredOverflow(queue, record)
+    const key = isClassic ? keyOnlyWarrenApplies(queue, record, metadata) : ignoredOverflow(queue, record)
     if (key === undefined) continue
     const facts = { [at === 0 ? 'policy' : 'operator_policy']: record.name, key, queue_type: queue.settings.type }
     return [findingOf('policy_discards_messages', { kind: 'queue', vhost, name }, facts)]
@@ -144,11 +145,13 @@ function expiresWithMessages({ settings }: QueueRecord): boolean {
 }
 
 /** The first key that discards messages, of a policy that RabbitMQ would not apply to a classic queue. */
-function keyOnlyWarrenApplies(queue: QueueRecord, policy: PolicyRecord): string | undefined {
+function keyOnlyWarrenApplies(queue: QueueRecord, policy: PolicyRecord, { featureFlags }: Metadata): string | undefined {
   if (keyExcludingClassic({ ...policy, origin: RABBITMQ }) === undefined) return undefined
   const lengthKeys = queue.settings.overflow === 'drop-head' ? ['max-length', 'max-length-bytes'] : []
+  // With the capability, a delivery limit discards only if the user has asked for that (CLASSICLIMIT-1).
+  const limitKeys = hasCapability(featureFlags, 'safeClassicDeliveryLimit') ? [] : ['delivery-limit']
   const keys = [
-    ...(keepsDropped(queue) ? [] : ['delivery-limit', 'message-ttl', ...lengthKeys]),
+    ...(keepsDropped(queue) ? [] : [...limitKeys, 'message-ttl', ...lengthKeys]),
     ...(expiresWithMessages(queue) ? ['expires'] : []),
   ]
   // A negative delivery limit means no limit.

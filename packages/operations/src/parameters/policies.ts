@@ -132,6 +132,6 @@ async function set(
   const stored = storedPolicy(app.metadata, command)
   // A tool that writes an unchanged policy at every run gets no note about its origin.
   const notes = stored !== undefined && outcome.value.changed ? meaningNotes(stored) : []
-  const warning = deliveryLimitWarning({ ...command, origin: stored?.origin })
+  const warning = deliveryLimitWarning({ ...command, origin: stored?.origin }, app.metadata.featureFlags)
   return ok(warning === undefined ? notes : [warning])
 }

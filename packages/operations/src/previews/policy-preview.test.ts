@@ -96,7 +96,10 @@ test.each([
   [{ 'delivery-limit': -1 }, false],
   [LIMIT, false],
 ])('the policy %j warns of discarded messages in classic queues: %s', (definition, warns) => {
-  expect(deliveryLimitWarning({ applyTo: 'queues', definition: JSON.stringify(definition) }) !== undefined).toBe(warns)
+  const policy = { applyTo: 'queues', definition: JSON.stringify(definition) }
+
+  expect(deliveryLimitWarning(policy, new Set()) !== undefined).toBe(warns)
+  expect(deliveryLimitWarning(policy, new Set(['warren_0.8.0']))).toBeUndefined()
 })
 
 test.each(['x', ''])('no alternate exchange is announced for exchange "%s", which would not use it', async (name) => {

@@ -7,6 +7,7 @@ import {
   type Command,
   isForQueueType,
   type Json,
+  hasCapability,
   limitsClassicDeliveries,
   type PolicyDefinition,
   type PolicyPreview,
@@ -182,11 +183,11 @@ const CLASSIC_TARGETS: readonly string[] = ['all', 'queues', 'classic_queues']
 const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-bytes']
 
 /**
- * Unless a policy was imported from RabbitMQ, Warren applies its `delivery-limit` to classic queues too. The warning does
- * not depend on which queues exist, because the policy also covers those that are declared later.
+ * Until its feature flag is enabled, a cluster discards the messages of classic queues at the `delivery-limit` of any policy
+ * that was not imported from RabbitMQ. The warning also covers the queues that are declared later.
  */
-export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>): string | undefined {
-  if (!limitsClassicDeliveries(policy.origin)) return undefined
+export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>, featureFlags: ReadonlySet<string>): string | undefined {
+  if (hasCapability(featureFlags, 'safeClassicDeliveryLimit') || !limitsClassicDeliveries(policy.origin)) return undefined
   const parsed = parseJson(policy.definition)
   const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
   const limit = definition['delivery-limit']

@@ -99,7 +99,7 @@ test.each([1, 6, 12])('a failover after %i slices to a waking replica loses no c
   const cluster = await QueueCluster.sleeping(2_000, ['a', 'b', 'c'])
   // A quorum queue with requeued messages never falls asleep.
   const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic', 'delivery-limit': 10 })
-  const policy = { vhost: VHOST, name: 'all', pattern: '', applyTo: 'queues', priority: 0, definition }
+  const policy = { vhost: VHOST, name: 'all', pattern: '', applyTo: 'classic_queues', priority: 0, definition }
   await cluster.commit({ kind: 'setPolicy', ...policy })
   const uid = await cluster.declare('q', 'a')
   const queue = cluster.handle('a', uid)

@@ -236,23 +236,11 @@ describe('delivery-limit', () => {
       ])
     })
 
-    test("of Warren's own export applies to classic queues, with a warning", async () => {
+    test("of Warren's own export gives classic queues the other keys", async () => {
       const origin = { rabbit_version: '3.13.7', product_name: 'Warren' }
       const warnings = await imported({ ...origin, ...section, queues: [QUEUE] })
-      expect(warnings).toEqual([expect.stringContaining('delivery-limit also applies to classic queues')])
-      expect(limits('q')).toEqual([3, 7])
+      expect(warnings).toEqual([])
+      expect(limits('q')).toEqual([undefined, 7])
     })
-  })
-
-  test('set_policy warns only if classic queues would discard messages', async () => {
-    const warningsOf = async (definition: object, target: string): Promise<number> => {
-      const given = ['p', '', JSON.stringify({ 'delivery-limit': 3, ...definition })]
-      const { reply, rows } = await run(node, 'set_policy', given, { options: { 'apply-to': target } })
-      expect(reply).toEqual({ kind: 'ok' })
-      return rows.length
-    }
-    expect(await warningsOf({}, 'queues')).toBe(1)
-    expect(await warningsOf({}, 'quorum_queues')).toBe(0)
-    expect(await warningsOf({ 'dead-letter-exchange': 'x' }, 'queues')).toBe(0)
   })
 })

@@ -85,18 +85,18 @@ describe.each(CASES)('a policy with %s', (_, definition, meaning, translation) =
 describe('delivery-limit, added to an imported policy (ORIGIN-1)', () => {
   const LENGTH = { 'max-length': 7 }
   const BOTH = { ...LIMIT, ...LENGTH }
-  const APPLIED = { messagesMax: 7, deliveryLimit: 3 }
+  const APPLIED = { messagesMax: 7, deliveryLimit: undefined }
   const parameter = { vhost: '/', name: 'p', component: 'operator_policy', value: { ...RULE, definition: LENGTH } }
   const file = { rabbit_version: '3.13.7', policies: [policy(LENGTH)] }
 
   test.each([
     ['set_policy', file],
     ['set_operator_policy', { rabbit_version: '3.13.7', parameters: [parameter] }],
-  ])('by %s, applies with a warning, also after an export and import', async (command, document) => {
+  ])('by %s, leaves the other keys in effect, also after an export and import', async (command, document) => {
     const [source, target] = [cluster(), cluster()]
     await source.load(document)
 
-    expect(await source.write(BOTH, command)).toEqual([expect.stringContaining('also applies to classic queues')])
+    expect(await source.write(BOTH, command)).toEqual([])
     await target.load({ ...(await source.exported()), users: [] })
 
     expect(source.settings()).toMatchObject(APPLIED)
@@ -104,11 +104,11 @@ describe('delivery-limit, added to an imported policy (ORIGIN-1)', () => {
     expect(await source.findings()).toHaveLength(1)
   })
 
-  test('by a file without a release, applies', async () => {
+  test('by a file without a release, leaves the other keys in effect', async () => {
     const { load, settings } = cluster()
     await load(file)
 
-    expect(await load({ policies: [policy(BOTH)] })).toEqual([expect.stringContaining('also applies to classic')])
+    expect(await load({ policies: [policy(BOTH)] })).toEqual([])
 
     expect(settings()).toMatchObject(APPLIED)
   })
@@ -154,7 +154,8 @@ test.each([
 })
 
 test.each([
-  [LIMIT, [['/: q', 'delivery-limit']]],
+  [LIMIT, []],
+  [{ ...LIMIT, 'max-length': 5 }, [['/: q', 'max-length']]],
   [{ 'delivery-limit': -1, 'message-ttl': 5 }, [['/: q', 'message-ttl']]],
   [{ 'max-in-memory-length': 1, 'max-length': 5 }, [['/: q', 'max-length']]],
   [{ ...LIMIT, expires: 5, 'dead-letter-exchange': 'x' }, [['/: q', 'expires']]],

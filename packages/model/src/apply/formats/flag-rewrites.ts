@@ -1,9 +1,10 @@
-/** The flags of earlier releases that rewrite the state when they are enabled, because they end a rule that has shaped it. */
+/** The flags that rewrite the state when they are enabled, because they end a rule that has shaped it. */
 import { TARGET_GROUP_SIZE_KEY } from '../../arguments/settings/setting.ts'
 import { flagThatEnds } from '../../formats/old-rules.ts'
 import type { PolicyRecord, QueueRecord } from '../../schema/record.ts'
 import type { Change } from '../../state/change.ts'
 import type { MetadataState } from '../../state/state.ts'
+import { flagFor } from '../../upgrades/capabilities.ts'
 
 /** Derives the queue's settings and replicas from its policies again. */
 type UpdateQueue = (target: Change, queue: QueueRecord) => void
@@ -13,6 +14,7 @@ export function rewriteForFlag(target: Change, flag: string, updateQueue: Update
   if (flag === flagThatEnds('keysExcludeQueueTypes')) matchPoliciesAgain(target, updateQueue)
   if (flag === flagThatEnds('targetGroupSizeIsIgnored')) applyTargetGroupSizes(target, updateQueue)
   if (flag === flagThatEnds('successorsAreUnordered')) recordPartedMirrors(target)
+  if (flag === flagFor('safeClassicDeliveryLimit')) liftClassicDeliveryLimits(target, updateQueue)
 }
 
 /** Applies the policies that `rabbitmq_4_policy_matching` extends to more queues. No operator policy has their keys. */
@@ -34,6 +36,15 @@ function applyTargetGroupSizes(target: Change, updateQueue: UpdateQueue): void {
     if (!tables.some((table) => table?.records().some(hasSize))) continue
     for (const { record } of topology.queues.values()) {
       if (state.definitionFor(record)?.[TARGET_GROUP_SIZE_KEY] !== undefined) updateQueue(target, record)
+    }
+  }
+}
+
+/** CLASSICLIMIT-1 */
+function liftClassicDeliveryLimits(target: Change, updateQueue: UpdateQueue): void {
+  for (const topology of target.state.vhosts.values()) {
+    for (const { record } of topology.queues.values()) {
+      if (record.settings.type === 'classic' && record.settings.deliveryLimit !== undefined) updateQueue(target, record)
     }
   }
 }

@@ -60,6 +60,8 @@ export function isApplied(support: TypeSupport): boolean {
 export const TARGET_GROUP_SIZE_KEY = 'target-group-size'
 /** A key that only the result of `appliedDefinition` has. It makes `overflow` take precedence over `x-overflow`. */
 export const OVERRIDES_OVERFLOW = 'overrides-x-overflow'
+/** A key that only the result of `Policy.appliedTo` has: a `delivery-limit` that must not discard messages (CLASSICLIMIT-1). */
+export const SAFE_DELIVERY_LIMIT = 'safe-delivery-limit'
 
 export interface PolicyKey {
   readonly key: string
