@@ -204,8 +204,8 @@ export type QueueError =
   | { readonly kind: 'notFound' }
   /** The queue has an exclusive consumer, or an exclusive consumer was requested while it has others. */
   | { readonly kind: 'exclusiveUse' }
-  /** The consumer's selector is invalid, or the queue cannot serve it. */
-  | { readonly kind: 'selectorRefused'; readonly text: string }
+  /** The consumer's selector is invalid, or the queue cannot serve it. `argument` is at fault if it is another filter. */
+  | { readonly kind: 'selectorRefused'; readonly text: string; readonly argument?: string }
   /** if-unused, and there are consumers. */
   | { readonly kind: 'inUse' }
   /** if-empty, and there are ready messages. */

@@ -8,6 +8,22 @@ const test = 'packages/amqp/src/channel/delivering/stream-groups.test.ts'
 
 export const STREAM_GROUP_FAULTS: readonly PlantedFault[] = [
   {
+    name: 'groups/member-with-other-filters-is-accepted',
+    rules: ['GROUP-8'],
+    file: COORDINATOR,
+    original: "return { refusal: 'otherFilter' }",
+    faulty: 'return {}',
+    test,
+  },
+  {
+    name: 'groups/member-with-other-filters-gets-a-share',
+    rules: ['GROUP-8'],
+    file: COORDINATOR,
+    original: 'this.#assign(admitted)',
+    faulty: 'this.#assign(members)',
+    test: `${STREAMS}/groups/group-coordinator.test.ts`,
+  },
+  {
     name: 'groups/grant-is-sent-before-it-is-committed',
     rules: ['GROUP-1'],
     file: COORDINATOR,

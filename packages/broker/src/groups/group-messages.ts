@@ -23,6 +23,8 @@ export interface MemberReport {
   readonly isLeaving: boolean
   /** For a single active consumer of a super stream: the index of this partition. */
   readonly partitionIndex?: number | undefined
+  /** Identifies the filters of a group's member while it reads with them (GROUP-8). Absent for a single active consumer. */
+  readonly filterDigest?: string | undefined
   /** The last grant that the member received, or 0. */
   readonly generation: number
   readonly isHolding: boolean
@@ -93,7 +95,9 @@ export interface ShareReport {
 /** Every request can be repeated without harm. */
 export type GroupRequest =
   /** Returns the committed position, after storing `start` if the group has none. */
-  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined; readonly user?: string }
+  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined; readonly user?: string
+ /** That of a consumer that wants to join, which is refused if the members have another one. */
+ readonly filterDigest?: string }
   | { readonly kind: 'rewind'; readonly group: string; readonly position: number }
   /** Takes the stream from its holder, after which the coordinator chooses the active member again. */
   | { readonly kind: 'activate'; readonly group: string }
@@ -110,7 +114,7 @@ export interface GroupReply {
   /** The stream has dropped the group's position, which retention had passed. */
   readonly isForgotten?: true | undefined
   readonly groups?: readonly GroupFacts[]
-  readonly refusal?: 'tooManyGroups' | 'inUse'
+  readonly refusal?: 'tooManyGroups' | 'inUse' | 'otherFilter'
   /** Why a `SettlementRequest` is refused. */
   readonly obstacle?: 'reassigned' | 'scattered' | 'unavailable'
   /** For `apply`: the stream has no such part, because it has applied or aborted it earlier. */
@@ -150,6 +154,8 @@ export type CoordinatorNotice =
   | ({ readonly kind: 'grant'; readonly generation: number } & GroupProgress & SettledRanges)
   | { readonly kind: 'revoke'; readonly generation: number }
   | { readonly kind: 'assign'; readonly partitions: readonly string[] }
+  /** The member must leave, because the group has other filters (GROUP-8). */
+  | { readonly kind: 'otherFilter' }
   /** No coordinator will wait for this member again. */
   | { readonly kind: 'forgotten' }
   | { readonly kind: 'reply'; readonly reply: GroupReply }

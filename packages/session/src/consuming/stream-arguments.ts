@@ -4,7 +4,7 @@ import { type RequiredPermission, whenSettled } from '@warren/auth'
 import type { OffsetSpec, QueueHandle } from '@warren/broker'
 import { erlangBinary, type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
-import { parseAgeMs, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { murmurHash3, parseAgeMs, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import type { GroupOptions, StreamConsumeOptions } from '@warren/streams'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue } from '../requests/access.ts'
@@ -23,6 +23,7 @@ export interface StreamConsumerSpec {
 const OFFSET = 'x-stream-offset'
 const FILTER = 'x-stream-filter'
 const SQL = 'x-stream-filter-sql'
+const MATCH_UNFILTERED = 'x-stream-match-unfiltered'
 const GROUP = 'x-stream-group'
 const NAME_BYTES_MAX = 255
 const FILTER_VALUES_MAX = 10_000
@@ -81,7 +82,7 @@ export function streamOptions(
   return {
     start: spec.streamOffset ?? reader.offset(scope.broker.clock.wallMs()),
     filterValues: reader.filterValues(),
-    matchesUnfiltered: reader.flag('x-stream-match-unfiltered'),
+    matchesUnfiltered: reader.flag(MATCH_UNFILTERED),
     filters: [...(spec.messageFilters ?? []), ...filters],
     group: groupOptions(scope, reader, groupPartitions(scope, spec), grants),
   }
@@ -136,6 +137,7 @@ function groupOptions(
     superStream: partitions.length > 0 ? (reader.queue.name as ExchangeName) : undefined, // It was found under this name.
     deadLetterExchange: exchange,
     deadLetterRoutingKey: routingKey,
+    filterDigest: filterDigest(reader),
     permitted,
     checkRead(names, done) {
       const check = () => host.grants.check(names.filter((each) => !permitted.has(each)).map(toReadQueue))
@@ -148,6 +150,14 @@ function groupOptions(
       })
     },
   }
+}
+
+/** Equal for the same filter values in any order, and the same expressions. A member sends it with each commit. */
+function filterDigest(reader: ArgumentReader): string {
+  const values = [...new Set(reader.filterValues())].sort()
+  const matchesUnfiltered = values.length === 0 || reader.flag(MATCH_UNFILTERED)
+  const bytes = Buffer.from(JSON.stringify([values, matchesUnfiltered, reader.text(SQL), reader.text(SELECTOR_ARGUMENT)]))
+  return [1, 2].map((seed) => murmurHash3(bytes, seed).toString(36)).join('.')
 }
 
 class ArgumentReader {

@@ -68,7 +68,7 @@ export function queueRefusal(scope: ChannelScope, queue: QueueRecord, error: Que
       return new Refusal({
         kind: 'invalidConsumerArgument',
         ...entity,
-        argument: SELECTOR_ARGUMENT,
+        argument: error.argument ?? SELECTOR_ARGUMENT,
         problem: error.text,
       })
     case 'exclusiveUse':

@@ -32,6 +32,8 @@ export interface GroupOptions {
   readonly superStream: ExchangeName | undefined
   readonly deadLetterExchange: ExchangeName | undefined
   readonly deadLetterRoutingKey: RoutingKey | undefined
+  /** Identifies the consumer's filters, which must be those of the other members (GROUP-8). */
+  readonly filterDigest: string
   /** The partitions of the super stream for which the user's read permission has been checked. */
   readonly permitted: ReadonlySet<string>
   /** Checks the partitions that are not yet permitted. `done` may be called at once. */

@@ -38,7 +38,7 @@ function setUp(options = {}) {
     update: (_stream, member) => reports.push(member.report()),
     request: vi.fn(),
     join({ record }, _options, sink) {
-      const claim = { name: record.name, sink, hasLeft: false, commit() {}, leave: () => (claim.hasLeft = true) }
+      const claim = { name: record.name, sink, hasLeft: false, commit() {}, dropFilter() {}, leave: () => (claim.hasLeft = true) }
       claims.push(claim)
       return claim
     },
@@ -214,4 +214,16 @@ describe('a partition', () => {
 
     expect(facts()).toEqual({ active: false })
   })
+})
+
+test('the coordinator of the shares or of a partition can cancel a member for its filters (GROUP-8)', () => {
+  const { member, checks, claims, subscription } = setUp()
+  member.refresh()
+  checks[0].done(true)
+  member.notified({ kind: 'assign', partitions: ['p'] })
+
+  member.notified({ kind: 'otherFilter' })
+  claims[0].sink.otherFilter()
+
+  expect(subscription.abort).toHaveBeenCalledTimes(2)
 })

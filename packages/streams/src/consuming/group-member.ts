@@ -57,7 +57,7 @@ export class GroupMember implements FeedSource, LinkedMember {
     this.#subscription = subscription
     this.#dependencies = dependencies
     this.#stopped = stopped
-    this.#identity = dependencies.groups.identify({ group: group.name, label: `${channelName} ${consumerTag}`, user })
+    this.#identity = dependencies.groups.identify({ group: group.name, label: `${channelName} ${consumerTag}`, user, filterDigest: group.filterDigest })
     this.#assigned = group.superStream === undefined ? [first.record.name] : []
   }
 
@@ -100,9 +100,19 @@ export class GroupMember implements FeedSource, LinkedMember {
   }
 
   notified(notice: CoordinatorNotice): void {
+    if (notice.kind === 'otherFilter') this.#cancelForFilter()
     if (notice.kind !== 'assign' || this.#isStopped) return
     this.#assigned = notice.partitions
     this.#join()
+  }
+
+  /** GROUP-8. The consumer has joined at the same time as one with other filters, or while the leader changed. */
+  #cancelForFilter(): void {
+    if (this.#isStopped) return
+    const { name: stream, vhost } = this.#first.record
+    const fields = { vhost, stream, group: this.#group.name, member: this.#identity.label }
+    this.#dependencies.log.warn('consumer cancelled: the other members of its group have other filters', fields)
+    this.#subscription.abort()
   }
 
   #report(): void {
@@ -127,7 +137,7 @@ export class GroupMember implements FeedSource, LinkedMember {
       const ancestors = this.#ancestorsOf(partition)
       this.#joined.set(
         stream,
-        new GroupPartition(stream, ancestors, this.#identity, this.#subscription, this.#dependencies),
+        new GroupPartition(stream, ancestors, this.#identity, this.#subscription, this.#dependencies, () => this.#cancelForFilter()),
       )
     }
   }

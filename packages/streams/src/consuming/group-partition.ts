@@ -12,6 +12,7 @@ import type { StreamSubscription } from './stream-subscription.ts'
 export const JOINED_PARTITION_BYTES = 6_000
 
 export class GroupPartition implements ClaimSink {
+  readonly otherFilter: () => void
   readonly #stream: Stream
   readonly #ancestors: readonly Stream[]
   readonly #group: string
@@ -31,7 +32,9 @@ export class GroupPartition implements ClaimSink {
     member: JoinOptions,
     subscription: StreamSubscription,
     dependencies: GroupDependencies,
+    otherFilter: () => void,
   ) {
+    this.otherFilter = otherFilter
     this.#stream = stream
     this.#ancestors = ancestors
     this.#group = member.group
@@ -63,6 +66,7 @@ export class GroupPartition implements ClaimSink {
     this.#unlist()
     this.#lease.release()
     this.#endGrant(() => this.#claim.leave())
+    this.#claim.dropFilter()
   }
 
   #endGrant(done: () => void): void {

@@ -36,6 +36,11 @@ const FILTER_VALUE_BYTES = 100
 const LISTED_PARTITION_BYTES = 100
 const FIRST: OffsetSpec = { kind: 'first' }
 const TOO_MANY_GROUPS: QueueError = { kind: 'unavailable', text: 'the stream stores too many offsets and groups' }
+const OTHER_FILTER: QueueError = {
+  kind: 'selectorRefused',
+  argument: 'x-stream-group',
+  text: 'the members of the group have other filters: use the same filters or another group, or stop all members first',
+}
 
 export class StreamConsumers {
   readonly #dependencies: GroupDependencies
@@ -175,7 +180,8 @@ export class StreamConsumers {
           stored(reply.ok ? reply.value.refusal && TOO_MANY_GROUPS : reply.error)
         })
       })
-    groups.request(first, { kind: 'position', group }, (known) => {
+    groups.request(first, { kind: 'position', group, filterDigest: options.filterDigest }, (known) => {
+      if (known.ok && known.value.refusal === 'otherFilter') return done(OTHER_FILTER)
       if (!known.ok || known.value.position !== undefined) return done(known.ok ? undefined : known.error)
       const spec = known.value.isForgotten === true ? FIRST : requested
       const others = partitionsOf(first, options, this.#dependencies).slice(1)

@@ -10,9 +10,11 @@ export interface ClaimSink {
   deactivate(done: () => void): void
   /** `mayDeliver` is true again, after it was false for an active member. */
   resume?(): void
+  /** The member must leave, because the group has other filters (GROUP-8). */
+  otherFilter?(): void
 }
 
-export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'partitionIndex'>
+export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'filterDigest' | 'partitionIndex'>
 
 interface ClaimHost {
   update(claim: GroupClaim): void
@@ -21,7 +23,7 @@ interface ClaimHost {
 }
 
 export class GroupClaim implements LinkedMember {
-  readonly #identity: ClaimIdentity
+  #identity: ClaimIdentity
   readonly #sink: ClaimSink
   readonly #host: ClaimHost
   readonly #resume = (): void => {
@@ -48,6 +50,13 @@ export class GroupClaim implements LinkedMember {
     this.#host.update(this)
   }
 
+  /** The member reads no further message, so a member with other filters may join while it settles the last ones. */
+  dropFilter(): void {
+    if (this.#state === 'left') return
+    this.#identity = { ...this.#identity, filterDigest: undefined }
+    this.#host.update(this)
+  }
+
   /** Gives up the stream at once. */
   leave(): void {
     if (this.#state === 'left') return
@@ -66,7 +75,9 @@ export class GroupClaim implements LinkedMember {
   }
 
   notified(notice: CoordinatorNotice): void {
-    if (notice.kind === 'grant' && this.#state === 'waiting' && notice.generation > this.#generation) {
+    if (notice.kind === 'otherFilter') {
+      if (this.#identity.filterDigest !== undefined) this.#sink.otherFilter?.()
+    } else if (notice.kind === 'grant' && this.#state === 'waiting' && notice.generation > this.#generation) {
       this.#state = 'active'
       this.#generation = notice.generation
       this.#progress = undefined

@@ -26,6 +26,7 @@ class Leader {
   readonly sent = []
   readonly admitted = []
   isFull = false
+  comparesFilters = true
   coordinator: GroupCoordinator
   #uncommitted = []
   readonly host = {
@@ -56,6 +57,7 @@ class Leader {
     this.coordinator = new GroupCoordinator(this.host, {
       timers: this.time,
       isDown: (node, incarnation) => this.down.has(`${node} ${incarnation}`),
+      comparesFilters: () => this.comparesFilters,
       closed: (coordinator) => this.closed.push(coordinator),
     })
   }
@@ -498,4 +500,43 @@ test.each([
 
 test('the oldest member gets the stream although it is reported last', () => {
   expect(new Leader().hello('a', member(2), member(1))).toEqual(['a1 grant 1 at 0/0/0'])
+})
+
+describe('members with different filters (GROUP-8)', () => {
+  const [EU, US] = [{ filterDigest: 'eu' }, { filterDigest: 'us' }]
+  const share = (assigned = []) => ({ share: { superStream: 'x', partitions: ['p', 'q'], assigned, unreachable: [] } })
+
+  test('the holder stays after a leader change, although an older member with other filters reports first', () => {
+    const leader = new Leader()
+    leader.hello('a', member(2, EU))
+    leader.restart()
+
+    expect(leader.hello('b', member(1, US))).toEqual([])
+    expect(leader.hello('a', holding(2, 1, EU))).toEqual(['b1 otherFilter'])
+    expect(leader.report('a', member(2, { ...EU, isLeaving: true })), 'no grant').toEqual(['a2 forgotten'])
+  })
+
+  test('the later member gets no share', () => {
+    const leader = new Leader()
+    leader.hello('a', member(2, { ...EU, ...share() }))
+
+    expect(leader.hello('b', member(1, { ...US, ...share() }))).toEqual(['b1 otherFilter'])
+  })
+
+  test('a single active consumer is not compared', () => {
+    const leader = new Leader()
+    leader.hello('a', member(1))
+
+    expect(leader.request('position', US).refusal).toBeUndefined()
+    expect(leader.hello('b', member(2, US))).toEqual([])
+  })
+
+  test('are accepted until the feature flag is enabled', () => {
+    const leader = new Leader()
+    leader.comparesFilters = false
+    leader.hello('a', member(1, EU))
+
+    expect(leader.request('position', US).refusal).toBeUndefined()
+    expect(leader.hello('b', member(2, US))).toEqual([])
+  })
 })

@@ -18,6 +18,8 @@
  * GROUP-7 The members of a node that was declared unreachable leave before the node returns (ABSENCE-6). The node
  * then sends `hello` again, because its reports were ignored meanwhile. Its later messages wait until the leader has
  * applied the return, so that the earlier absence takes nothing from a new member.
+ * GROUP-8 A filtered message counts as finished for the whole group, so its members have equal filters. A consumer with
+ * other filters is refused. One that has joined nevertheless gets neither the stream nor a share, and is cancelled.
  */
 
 import type {
@@ -45,6 +47,7 @@ interface CoordinatorDependencies {
   readonly commits: CommitCoordinators
   /** Whether the cluster has declared this incarnation of the node down. */
   isDown(node: NodeId, incarnation: number): boolean
+  comparesFilters(): boolean
   closed(coordinator: GroupCoordinator): void
 }
 
@@ -61,6 +64,8 @@ interface Member extends MemberId {
   assigned: readonly string[]
   /** An earlier coordinator has given the member partitions. */
   readonly isInherited: boolean
+  /** The member has been told to leave (GROUP-8). */
+  hasOtherFilter?: true
 }
 
 export class GroupCoordinator implements StreamCoordinator {
@@ -211,12 +216,14 @@ export class GroupCoordinator implements StreamCoordinator {
 
   #reconcile(group: string, isForced = false): void {
     const members = this.#members.get(group) ?? []
-    this.#assign(members)
+    this.#cancelOtherFilters(group, members)
+    const admitted = members.filter(({ hasOtherFilter }) => hasOtherFilter !== true)
+    this.#assign(admitted)
     const state = this.#store.state(group)
     if (state.holder !== undefined && this.#isGone(state.holder, members)) {
       this.#free(group, state, this.#host.committed.endOffset)
     }
-    const candidates = members.filter(({ report }) => report.share === undefined && !report.isLeaving)
+    const candidates = admitted.filter(({ report }) => report.share === undefined && !report.isLeaving)
     const index = candidates[0]?.report.partitionIndex
     const chosen = candidates[(index ?? 0) % candidates.length]
     const isFree = this.#store.state(group).holder === undefined && !this.#prepared.isPending(group)
@@ -232,6 +239,25 @@ export class GroupCoordinator implements StreamCoordinator {
     if ((isForced || isReplaced || isRewound === true) && member.revoked !== generation) {
       member.revoked = generation
       this.#store.afterCommit(() => this.#send(member, { kind: 'revoke', generation }))
+    }
+  }
+
+  /** GROUP-8. The filters are those of the holder, or else of a member with partitions, or else of the oldest member. */
+  #filterOf(group: string): string | undefined {
+    const { holder } = this.#store.state(group)
+    const reading = (this.#members.get(group) ?? []).filter(isFiltering)
+    const first =
+      reading.find((member) => isSame(member, holder)) ?? reading.find(({ assigned }) => assigned.length > 0) ?? reading[0]
+    return first !== undefined && this.#dependencies.comparesFilters() ? first.report.filterDigest : undefined
+  }
+
+  #cancelOtherFilters(group: string, members: readonly Member[]): void {
+    const digest = this.#filterOf(group)
+    if (digest === undefined) return
+    for (const member of members) {
+      if (!isFiltering(member) || member.report.filterDigest === digest) continue
+      member.hasOtherFilter = true
+      this.#send(member, { kind: 'otherFilter' })
     }
   }
 
@@ -307,6 +333,9 @@ export class GroupCoordinator implements StreamCoordinator {
       store.delete(group)
       return {}
     }
+    if (request.kind === 'position' && request.filterDigest !== undefined) {
+      if (request.filterDigest !== (this.#filterOf(group) ?? request.filterDigest)) return { refusal: 'otherFilter' }
+    }
     if (request.kind === 'rewind') {
       if (!store.admit(group, store.isForgotten(group) ? OPERATORS : undefined)) return { refusal: 'tooManyGroups' }
       this.#prepared.cancel(group)
@@ -349,6 +378,10 @@ export class GroupCoordinator implements StreamCoordinator {
   #send({ node, incarnation, id }: MemberId, notice: CoordinatorNotice): void {
     this.#host.send(node, { ...notice, incarnation, id } satisfies CoordinatorMessage)
   }
+}
+
+function isFiltering({ report, hasOtherFilter }: Member): boolean {
+  return report.filterDigest !== undefined && !report.isLeaving && hasOtherFilter !== true
 }
 
 function byAge(one: Member, other: Member): number {

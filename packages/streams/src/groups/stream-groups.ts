@@ -12,7 +12,7 @@ import type {
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
-import { hasEnded } from '@warren/model'
+import { hasCapability, hasEnded } from '@warren/model'
 import { type ClaimIdentity, type ClaimSink, GroupClaim } from './group-claim.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import { GroupLink, type LinkedMember } from './group-link.ts'
@@ -32,6 +32,7 @@ export interface JoinOptions {
   /** Names the member for operators. */
   readonly label: string
   readonly user: string
+  readonly filterDigest?: string | undefined
   /** With it, the active member is number `partitionIndex` modulo the members. Otherwise it is the oldest. */
   readonly partitionIndex?: number | undefined
 }
@@ -75,6 +76,7 @@ export class StreamGroups {
       timers: this.#dependencies.timers,
       commits: this.#dependencies.commits,
       isDown: (node, incarnation) => this.#isDown(node, incarnation),
+      comparesFilters: () => hasCapability(this.#dependencies.metadata.current.featureFlags, 'equalGroupFilters'),
       closed: (closed) => this.#coordinators.delete(closed),
     })
     this.#coordinators.add(coordinator)
@@ -92,8 +94,8 @@ export class StreamGroups {
   }
 
   /** The identity of a new member. */
-  identify({ group, label, user }: JoinOptions): Omit<ClaimIdentity, 'partitionIndex'> {
-    return { id: this.#nextId(), group, label, user, joinedAtMs: this.#dependencies.clock.wallMs() }
+  identify({ group, label, user, filterDigest }: JoinOptions): Omit<ClaimIdentity, 'partitionIndex'> {
+    return { id: this.#nextId(), group, label, user, filterDigest, joinedAtMs: this.#dependencies.clock.wallMs() }
   }
 
   /** Identifies a member of this node in the cluster. */

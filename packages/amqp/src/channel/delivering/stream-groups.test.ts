@@ -123,6 +123,34 @@ describe('a group on a stream', () => {
     expect(await (await join()).bodies()).toBe('b! c')
   })
 
+  const answerTo = async (given) => (await join(given)).refusal ?? 'accepted'
+  const COLOURS = { 'x-stream-filter': ['red', 'blue'] }
+  const REFUSED = /406 .*'x-stream-group'.* have other filters/
+
+  test.each([
+    ['the same values in another order', { 'x-stream-filter': ['blue', 'red', 'blue'] }, /accepted/],
+    ['other values in another group', { 'x-stream-filter': 'red', 'x-stream-group': 'h' }, /accepted/],
+    ['other values', { 'x-stream-filter': 'red' }, REFUSED],
+    ['no filter', {}, REFUSED],
+    ['unfiltered messages too', { ...COLOURS, 'x-stream-match-unfiltered': true }, REFUSED],
+    ['an expression too', { ...COLOURS, 'x-stream-filter-sql': 'a = 1' }, REFUSED],
+    ['a selector too', { ...COLOURS, 'x-jms-selector': 'a = 1' }, REFUSED],
+  ])('a second member with %s (GROUP-8)', async (_, given, expected) => {
+    await join(COLOURS)
+
+    expect(await answerTo(given)).toMatch(expected)
+  })
+
+  test('the filters can change once the members are cancelled, also before they have settled', async () => {
+    const first = await join()
+    await publishAll(publisher, 's', 'a')
+    expect(await first.bodies()).toBe('a')
+    await first.client.call(1, { kind: 'basic.cancel', consumerTag: 'tag', noWait: false })
+
+    expect(await answerTo(COLOURS)).toBe('accepted')
+    expect((await groupOf()).members).toHaveLength(2)
+  })
+
   test('filtered messages advance the offset', async () => {
     await join({ 'x-stream-filter': 'red' })
     await publishAll(publisher, 's', 'a b c')
