@@ -108,7 +108,7 @@ describe('a standby replica', () => {
   })
 
   test("applies retention, and starts over behind the leader's", async () => {
-    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 2_000 } }
     const sites = await StreamSites.open('as', { settings })
     await sites.publish(large(10, 1_000))
     await sites.seconds(2)
@@ -125,7 +125,7 @@ describe('a standby replica', () => {
   })
 
   test.each([
-    ['behind the retention', { segmentBytes: 1_000, bytesMax: 3_000 }, '4 5'],
+    ['behind the retention', { segmentBytes: 1_000, bytesMax: 2_000 }, '4 5'],
     ['after deletions may have been compacted', { compactionKey: 'key' }, 'old 0 1 2 3 4 5'],
   ])('starts over %s only when the lag is invalid (STANDBY-STREAM-9)', async (_, stream, copied) => {
     const settings = { type: 'stream', values: {}, stream: { segmentBytes: MIB, ...stream } }
@@ -149,7 +149,7 @@ describe('a standby replica', () => {
   })
 
   test('leaves the lag valid when its first copy starts behind the retention', async () => {
-    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 3_000 } }
+    const settings = { type: 'stream', values: {}, stream: { segmentBytes: 1_000, bytesMax: 2_000 } }
     const sites = await StreamSites.open('a', { settings })
     await sites.publish(large(6, 1_000))
     await sites.seconds(2)

@@ -6,6 +6,7 @@ const VERDICT = 'packages/recovery/src/replicas/stream-verdict.ts'
 const BROKER = 'packages/streams/src'
 const SIMULATION = 'test/sim/stream.test.ts'
 const STORE_TEST = `${LOG}/stream-store.test.ts`
+const RETENTION_TEST = `${LOG}/upkeep/retention.test.ts`
 const RECOVERY_TEST = `${BROKER}/stream-recovery.test.ts`
 const CRASH_TEST = 'packages/sim/src/disk/stream-log-crash.test.ts'
 
@@ -45,7 +46,28 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     file: `${LOG}/upkeep/retention.ts`,
     original: ' || oldest.end.index > commitIndex',
     faulty: '',
-    test: STORE_TEST,
+    test: RETENTION_TEST,
+  },
+  {
+    name: 'stream/retention-keeps-less-than-the-limit',
+    file: `${LOG}/upkeep/retention.ts`,
+    original: 'directory.bytes - oldest.end.position < maxBytes',
+    faulty: 'directory.bytes <= maxBytes',
+    test: SIMULATION,
+  },
+  {
+    name: 'stream/full-stream-refuses-saved-messages',
+    file: `${BROKER}/salvage/file-plan.ts`,
+    original: ' + (oldestSegmentBytes ?? 0)',
+    faulty: '',
+    test: 'packages/sim/src/sites/saved-limits.test.ts',
+  },
+  {
+    name: 'stream/retention-counts-uncommitted-chunks',
+    file: `${LOG}/upkeep/retention.ts`,
+    original: 'commitIndex >= surplus.endIndex',
+    faulty: 'true',
+    test: RETENTION_TEST,
   },
   {
     name: 'stream/compaction-uses-uncommitted-keys',

@@ -189,6 +189,21 @@ test('a stream at its size limit gets saved messages in place of older ones, and
   expect((await scenario.consume(west, 'q')).slice(-4)).toEqual(['new', ...lost])
 })
 
+test('a stream that is full of newer messages gets the saved ones that remove no segment (NEWER-1)', async () => {
+  const { scenario, cluster, east, west } = await withQueue(SEGMENTED)
+  await limitBytes(scenario, east, 6_000)
+  await cluster.pass(2_000)
+  await scenario.loseEast(() => publishEach(scenario, east, ['old']))
+  await publishEach(scenario, west, bodies('new'.padEnd(1_500), 7))
+  await scenario.bringBack([east])
+  const retained = await scenario.consume(west, 'q')
+  expect(retained).toHaveLength(4)
+
+  await scenario.republish(west, Q)
+
+  expect(await scenario.consume(west, 'q')).toEqual([...retained, 'old'])
+})
+
 describe('a compacted stream', () => {
   async function lostValues() {
     const parts = await withQueue(COMPACTED)

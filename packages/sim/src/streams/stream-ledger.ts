@@ -13,8 +13,8 @@ import type { World } from '../world/world.ts'
 import { type StoredMessage, StreamHistory } from './stream-history.ts'
 import type { StreamPlan } from './stream-plan.ts'
 
-/** The size limit removes whole segments, and a segment can exceed its size by a chunk. */
-const SEGMENT_SLACK_BYTES = 6_000
+/** The size limit also counts the headers of the remaining segment files, which the history does not know. */
+const SEGMENT_HEADERS_BYTES = 200
 
 export interface Published {
   readonly atMs: number
@@ -105,7 +105,7 @@ export class StreamLedger {
   }
 
   mayBeRemoved(history: StreamHistory, offset: number): boolean {
-    const { bytesMax, ageMsMax, segmentBytes, isCompacted } = this.plan
+    const { bytesMax, ageMsMax, isCompacted } = this.plan
     const { id, timeMs, appendedBefore } = history.messages[offset] as StoredMessage // The offset is committed.
     if (offset < history.headOffset) return true
     if (ageMsMax !== undefined) {
@@ -113,7 +113,7 @@ export class StreamLedger {
       return this.#latestWallMs() + stepsMs - timeMs >= ageMsMax
     }
     if (bytesMax !== undefined) {
-      return history.appendedBytes - appendedBefore + Math.min(segmentBytes * 2, SEGMENT_SLACK_BYTES) > bytesMax
+      return history.appendedBytes - appendedBefore + SEGMENT_HEADERS_BYTES > bytesMax
     }
     const { key } = this.find(id)
     if (!isCompacted || key === undefined) return false

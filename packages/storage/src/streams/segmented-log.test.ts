@@ -103,7 +103,7 @@ test.each([
   ['a time', (log) => log.offsetAt(1), 5],
   ['tracking values', async (log) => (await log.trackingAt(2)).offsets.get('c'), 1n],
 ])('a search for %s continues in the next segment if retention removes the first', async (_, search, expected) => {
-  const stream = await TestStream.of(0, { maxBytes: 300 }, { threads: 8 })
+  const stream = await TestStream.of(0, { maxBytes: 100 }, { threads: 8 })
   stream.append('m', [{ kind: 'offset', name: 'c', value: 1n }])
   await stream.add(6)
   const proceed = stream.disk.delayOnce(/^read/)

@@ -149,6 +149,10 @@ export class SegmentedLog implements StreamLog {
     return this.#core.directory.bytes
   }
 
+  get oldestSegmentBytes(): number {
+    return this.#core.directory.segments[0]?.end.position ?? 0
+  }
+
   get segmentCount(): number {
     return this.#core.directory.segments.length
   }

@@ -215,6 +215,7 @@ export class LeaderService {
       got: 0,
       stream: {
         segments: log.segmentCount,
+        oldestSegmentBytes: log.oldestSegmentBytes,
         diskBytes: log.diskBytes,
         firstOffset: this.leader.firstMessageOffset,
         endOffset: this.leader.replica.committed.endOffset,

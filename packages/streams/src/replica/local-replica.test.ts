@@ -105,7 +105,7 @@ describe('after a start', () => {
 describe('opening', () => {
   test('happens once, wakes the readers, and applies the settings that have changed meanwhile', async () => {
     const { node, log, replica, wakes } = setUp()
-    const withSegments = (segmentBytes) => streamRecord({ settings: { stream: { segmentBytes } } })
+    const withSegments = (segmentBytes) => streamRecord({ settings: { values: {}, stream: { segmentBytes } } })
     const open = async () => {
       const opening = replica.open()
       replica.update(withSegments(2000))
@@ -449,7 +449,7 @@ test.each(['while', 'after'])('a policy that changes %s the log is opened applie
   const opening = replica.open()
   if (when === 'after') await opening
 
-  replica.update(streamRecord({ settings: { stream: { segmentBytes: 5_000, bytesMax: 9_000 } } }))
+  replica.update(streamRecord({ settings: { values: {}, stream: { segmentBytes: 5_000, bytesMax: 9_000 } } }))
   await opening
 
   expect(log.settings).toMatchObject({ segmentBytes: 5_000, maxBytes: 9_000 })

@@ -39,7 +39,7 @@ export interface Searches {
 
 export interface FilePlan {
   readonly entries: readonly SavedEntry[]
-  /** The stream exceeds its size limit with them, so retention removes messages, but no newer one. */
+  /** Retention removes messages because of them, but no newer one. */
   readonly removesOlder: boolean
   /** Only a forced decision has allowed the plan (NEWER-3). */
   readonly mayRestoreKeys: boolean
@@ -78,7 +78,9 @@ async function removedBy(
 ): Promise<'none' | 'older' | 'newer' | undefined> {
   const statistics = await ask<QueueStatistics>((done) => stream.statistics(done))
   if (statistics === undefined) return undefined
-  const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady)
+  // Retention removes the oldest segment once the later ones hold the limit.
+  const { firstOffset = 0, segments = 1, oldestSegmentBytes } = statistics.stream ?? {}
+  const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady + (oldestSegmentBytes ?? 0))
   if (storedBytesOf(entries) <= freeBytes) return 'none'
 
   // The entries that another replica or an earlier attempt has sent need no space (REPUBLISH-1, REPUBLISH-3).
@@ -90,17 +92,12 @@ async function removedBy(
   const neededBytes = storedBytesOf(entries.filter(isMissing))
   if (neededBytes <= freeBytes) return 'none'
 
-  const { firstOffset = 0, segments = 1 } = statistics.stream ?? {}
   const newerBytes = await newer.bytesFromFirst(firstOffset)
   if (newerBytes === undefined) return undefined
 
-  // Retention removes whole segments. The first newer message shares one with older ones, and a write can overfill it.
-  const segmentBytes = Math.max(
-    stream.record.settings.stream?.segmentBytes ?? 0,
-    statistics.messageBytesReady / segments,
-  )
-  const marginBytes = 2 * segmentBytes + segments * SEGMENT_OVERHEAD_BYTES
-  return newerBytes > 0 && newerBytes + neededBytes + marginBytes > bytesMax ? 'newer' : 'older'
+  // The newest bytes stay, up to the limit. A leader that runs 0.7 may keep far less.
+  const keptBytes = oldestSegmentBytes === undefined ? 0 : bytesMax - segments * SEGMENT_OVERHEAD_BYTES
+  return newerBytes > 0 && newerBytes + neededBytes > keptBytes ? 'newer' : 'older'
 }
 
 export function storedBytesOf(entries: readonly SavedEntry[]): number {

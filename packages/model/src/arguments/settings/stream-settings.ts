@@ -34,7 +34,7 @@ export const STREAM_SETTINGS = {
     form: {
       title: 'Stream segment size',
       kind: 'bytes',
-      help: 'Retention deletes whole segments. The default is 500 MB.',
+      help: 'Retention deletes whole segments. The default is 500 MB, or less with a size limit.',
     },
     rabbitmq: 'same',
   },

@@ -257,7 +257,7 @@ describe('removed chunks', () => {
   })
 
   test('a read that fails because retention has removed its segment is not damage', async () => {
-    const stream = await TestStream.of(7, { maxBytes: 300 }, { threads: 8 })
+    const stream = await TestStream.of(7, { maxBytes: 200 }, { threads: 8 })
     const proceed = stream.disk.delayOnce(/^read/)
     const reader = await loadedReader(stream)
 

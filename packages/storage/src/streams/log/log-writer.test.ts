@@ -360,8 +360,8 @@ describe('a reset', () => {
   })
 
   test('gets the base that is current when retention removes a segment meanwhile', async () => {
-    const { log, disk } = await TestStream.of(12, { maxBytes: 1 }, { threads: 8 })
-    log.commit(5)
+    const { log, disk } = await TestStream.of(12, { maxBytes: 700 }, { threads: 8 })
+    log.commit(12)
     await settled()
     const { promise, resolve } = Promise.withResolvers()
     const readFile = disk.readFile.bind(disk)
@@ -372,7 +372,6 @@ describe('a reset', () => {
       return bytes
     }
     const base = log.base()
-    log.commit(12)
     log.configure({ segmentBytes: 512, maxBytes: 1 })
     await settled()
     resolve()

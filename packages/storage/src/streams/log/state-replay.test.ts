@@ -35,7 +35,7 @@ test('a checkpoint supplies the tracking values of a chunk that is damaged later
 })
 
 test('if the state of the first segment is lost, its own tracking entries are still returned', async () => {
-  const stream = await TestStream.of(5, { maxBytes: 500 })
+  const stream = await TestStream.of(5, { maxBytes: 100 })
   await addOffsets(stream, 3)
   await commit(stream.log)
 

@@ -127,7 +127,7 @@ describe('lost indexes', () => {
   })
 
   test('the index of a segment that retention removes is not rebuilt', async () => {
-    const stream = await TestStream.of(7, { maxBytes: 300 })
+    const stream = await TestStream.of(7, { maxBytes: 200 })
     stream.setFile('0.index', undefined)
     await stream.read()
 

@@ -7,8 +7,11 @@ import { Retention } from './retention.ts'
 
 describe('the size limit', () => {
   test.each([
-    [1236, 0],
-    [1235, 5],
+    [1235, 0],
+    [725, 0],
+    [724, 5],
+    [213, 5],
+    [212, 10],
     [1, 10],
   ])(
     'of %i bytes makes a log of 1,236 bytes start at offset %i after its first commit',
@@ -18,6 +21,37 @@ describe('the size limit', () => {
       expect(log.firstOffset).toBe(firstOffset)
     },
   )
+
+  test.each([212, 512, 5_000])('is kept, and exceeded by less than a segment of %i bytes', async (segmentBytes) => {
+    const stream = await TestStream.of(10, { segmentBytes, maxBytes: 1_000 })
+    for (let added = 0; added < 70; added += 1) {
+      await stream.add(1)
+      await commit(stream.log)
+      await stream.maintain()
+      expect(stream.log.diskBytes).toBeGreaterThanOrEqual(1_000)
+      expect(stream.log.diskBytes).toBeLessThan(1_000 + segmentBytes + 100)
+    }
+    expect(stream.log.firstOffset).toBeGreaterThan(0)
+  })
+
+  test('does not count uncommitted chunks, which a new leader can truncate', async () => {
+    const stream = await TestStream.of(12, { maxBytes: 700 })
+    stream.log.commit(6)
+    await stream.maintain()
+    await stream.log.truncate(6)
+    await stream.maintain()
+    expect(stream.log.firstOffset).toBe(0)
+  })
+
+  test('applies although the commit index of a busy stream stays behind its end', async () => {
+    const stream = await TestStream.of(12, { maxBytes: 700 })
+    stream.log.commit(11)
+    await stream.maintain()
+    await stream.add(1)
+    stream.log.commit(12)
+    await stream.maintain()
+    expect(stream.log.firstOffset).toBe(5)
+  })
 
   test('removes the segment before its other files, and closes it', async () => {
     const stream = await TestStream.of(12, { maxBytes: 1 })
@@ -43,7 +77,7 @@ describe('the size limit', () => {
   })
 
   test('still applies if no state is left to rebuild a lost one from', async () => {
-    const stream = await TestStream.of(12, { maxBytes: 1000 })
+    const stream = await TestStream.of(12, { maxBytes: 700 })
     await commit(stream.log)
     for (const name of ['5.state', '10.state']) stream.setFile(name, undefined)
     stream.log.configure({ ...stream.settings, maxBytes: 1 })
@@ -57,7 +91,7 @@ describe('the size limit', () => {
     const proceed = stream.disk.delayOnce(/^read 0.segment/)
     const compacted = stream.log.compact()
     await settled()
-    stream.log.configure({ ...stream.settings, maxBytes: 500 })
+    stream.log.configure({ ...stream.settings, maxBytes: 200 })
     await settled()
     stream.disk.takeCalls()
     proceed()
@@ -99,6 +133,17 @@ describe('the size limit', () => {
     await settled()
     expect([stream.log.firstIndex, stream.site.failures]).toEqual([0, []])
   })
+})
+
+test('a segment without messages is removed only when it is committed', async () => {
+  const stream = await TestStream.of(0, { segmentBytes: 1 })
+  append(stream.log, [], [{ kind: 'offset', name: 'reader', value: 7n }])
+  await stream.flush()
+  await stream.add(1)
+  await stream.maintain()
+  expect(stream.log.firstIndex).toBe(0)
+  await commit(stream.log)
+  expect(stream.log.firstIndex).toBe(1)
 })
 
 describe('the age limit', () => {

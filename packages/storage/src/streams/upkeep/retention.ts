@@ -1,6 +1,7 @@
 /**
  * Removes a stream's oldest messages. Expired and truncated messages become unreadable at once, and their files go when
- * a whole segment is unreadable. The size limit removes whole segments, never the last. Nothing uncommitted is removed.
+ * a whole segment is unreadable. The size limit removes a segment only if the later ones still hold the limit in
+ * committed data, so a stream exceeds its limit by up to one segment. Nothing uncommitted is removed.
  */
 
 import type { StreamSegment } from '../files/segment.ts'
@@ -12,6 +13,14 @@ const AGE_CHECK_MS_MAX = 60_000
 /** A time in the future may mean that this node's own clock is behind. NTP gets this long to correct it. */
 const FUTURE_WAIT_MS_MAX = 600_000
 
+/** The segments after `oldest` held `maxBytes` when the log ended at `endIndex`. */
+interface Surplus {
+  readonly oldest: StreamSegment
+  readonly maxBytes: number
+  readonly endIndex: number
+  readonly truncations: number
+}
+
 export class Retention {
   readonly #core: LogCore
   /** No message expires before the cut-off time passes this. */
@@ -19,6 +28,7 @@ export class Retention {
   /** The cut-off time of the last check. An earlier one means that the clock was set back. */
   #checkedCutOffMs = Number.NEGATIVE_INFINITY
   #future: readonly { readonly index: number; readonly sinceMs: number }[] = []
+  #surplus: Surplus | undefined = undefined
 
   constructor(core: LogCore) {
     this.#core = core
@@ -90,11 +100,28 @@ export class Retention {
   }
 
   #removable(): StreamSegment | undefined {
-    const { directory, settings, commitIndex, removedOffset } = this.#core
+    const { directory, commitIndex, removedOffset } = this.#core
     const [oldest, next] = directory.segments
     if (oldest === undefined || next === undefined || oldest.end.index > commitIndex) return undefined
     const isUnreadable = oldest.end.offset <= Math.max(removedOffset, oldest.start.offset)
-    return isUnreadable || (settings.maxBytes !== undefined && directory.bytes > settings.maxBytes) ? oldest : undefined
+    return isUnreadable || this.#isSurplus(oldest) ? oldest : undefined
+  }
+
+  /** Whether the stream keeps its size limit without its oldest segment. */
+  #isSurplus(oldest: StreamSegment): boolean {
+    const { directory, settings, commitIndex, writer } = this.#core
+    const { maxBytes } = settings
+    const { truncations } = directory
+    if (maxBytes === undefined || directory.bytes - oldest.end.position < maxBytes) return false
+
+    // A new leader can truncate uncommitted chunks, so the chunks that were counted must be committed first. The end of
+    // the log is remembered, because the commit index of a busy stream never reaches the current end.
+    let surplus = this.#surplus
+    if (surplus?.oldest !== oldest || surplus.maxBytes !== maxBytes || surplus.truncations !== truncations) {
+      surplus = { oldest, maxBytes, endIndex: writer.durable.index, truncations }
+      this.#surplus = surplus
+    }
+    return commitIndex >= surplus.endIndex
   }
 
   /** A last segment with removed messages is closed, so that it can go although the stream is idle or slow. */
