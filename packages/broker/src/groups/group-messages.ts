@@ -95,9 +95,14 @@ export interface ShareReport {
 /** Every request can be repeated without harm. */
 export type GroupRequest =
   /** Returns the committed position, after storing `start` if the group has none. */
-  | { readonly kind: 'position'; readonly group: string; readonly start?: number | undefined; readonly user?: string
- /** That of a consumer that wants to join, which is refused if the members have another one. */
- readonly filterDigest?: string }
+  | {
+      readonly kind: 'position'
+      readonly group: string
+      readonly start?: number | undefined
+      readonly user?: string
+      /** That of a consumer that wants to join, which is refused if the members have another one. */
+      readonly filterDigest?: string
+    }
   | { readonly kind: 'rewind'; readonly group: string; readonly position: number }
   /** Takes the stream from its holder, after which the coordinator chooses the active member again. */
   | { readonly kind: 'activate'; readonly group: string }

@@ -20,8 +20,18 @@ test.each([
   ['retain-dropped', {}, [policy({ ...LIMIT, 'retain-dropped': 5 })], 3],
   ['x-retain-dropped-bytes', { 'x-retain-dropped-bytes': 5 }, [policy(LIMIT)], 3],
   ['a higher limit as an argument', { 'x-delivery-limit': 9 }, [policy(LIMIT)], 3],
-  ['a requested limit beside a lower one', {}, [policy(LIMIT), operatorPolicy({ 'delivery-limit': 9 }, 'classic_queues')], 9],
-  ['no limit beside a limit', { 'x-dead-letter-exchange': 'x' }, [policy({ 'delivery-limit': -1 }), operatorPolicy(LIMIT)], 3],
+  [
+    'a requested limit beside a lower one',
+    {},
+    [policy(LIMIT), operatorPolicy({ 'delivery-limit': 9 }, 'classic_queues')],
+    9,
+  ],
+  [
+    'no limit beside a limit',
+    { 'x-dead-letter-exchange': 'x' },
+    [policy({ 'delivery-limit': -1 }), operatorPolicy(LIMIT)],
+    3,
+  ],
 ])('CLASSICLIMIT-1 the limit of a classic queue with %s', (_, declared, policies, expected) => {
   const replica = clusterAfter([queueWith('q', declared), ...policies, queueWith('later', declared)])
 

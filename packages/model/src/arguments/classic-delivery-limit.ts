@@ -33,5 +33,7 @@ export function resolveDeliveryLimit(declared: FieldTable, definition: PolicyDef
       (policy.key !== 'delivery-limit' && definition[policy.key] !== undefined),
   )
   // A negative limit means no limit.
-  return isEnabled ? { ...definition, 'delivery-limit': limit < 0 ? safeLimit : Math.min(limit, safeLimit) } : definition
+  return isEnabled
+    ? { ...definition, 'delivery-limit': limit < 0 ? safeLimit : Math.min(limit, safeLimit) }
+    : definition
 }

@@ -272,10 +272,13 @@ function policyCommand(
     priority: integerField(rule, 'priority', 0),
     ...(origin && { origin }),
   })
-  const warning = deliveryLimitWarning({
-    ...command,
-    origin: command.origin ?? extendedOrigin(metadata, command) ?? storedPolicy(metadata, command)?.origin,
-  }, metadata.featureFlags)
+  const warning = deliveryLimitWarning(
+    {
+      ...command,
+      origin: command.origin ?? extendedOrigin(metadata, command) ?? storedPolicy(metadata, command)?.origin,
+    },
+    metadata.featureFlags,
+  )
   if (warning !== undefined) context.warn(warning)
   if (removesFromClassicQueues(metadata, command))
     context.warn(`the policy no longer applies to classic queues, as in RabbitMQ ${command.origin?.rabbitmqVersion}`)

@@ -1,9 +1,9 @@
 /** Derives from the metadata whether a queue is available or paused, lacks replicas, or has a policy that is a risk. */
 import { tableLookup } from '@warren/codec'
 import {
+  hasCapability,
   initialMajority,
   isBelowMinimum,
-  hasCapability,
   keyExcludingClassic,
   type Metadata,
   nodeGroupCount,
@@ -145,7 +145,11 @@ function expiresWithMessages({ settings }: QueueRecord): boolean {
 }
 
 /** The first key that discards messages, of a policy that RabbitMQ would not apply to a classic queue. */
-function keyOnlyWarrenApplies(queue: QueueRecord, policy: PolicyRecord, { featureFlags }: Metadata): string | undefined {
+function keyOnlyWarrenApplies(
+  queue: QueueRecord,
+  policy: PolicyRecord,
+  { featureFlags }: Metadata,
+): string | undefined {
   if (keyExcludingClassic({ ...policy, origin: RABBITMQ }) === undefined) return undefined
   const lengthKeys = queue.settings.overflow === 'drop-head' ? ['max-length', 'max-length-bytes'] : []
   // With the capability, a delivery limit discards only if the user has asked for that (CLASSICLIMIT-1).

@@ -5,9 +5,9 @@ import { tableLookup } from '@warren/codec'
 import { ok, parseJson } from '@warren/kernel'
 import {
   type Command,
+  hasCapability,
   isForQueueType,
   type Json,
-  hasCapability,
   limitsClassicDeliveries,
   type PolicyDefinition,
   type PolicyPreview,
@@ -186,8 +186,12 @@ const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-
  * Until its feature flag is enabled, a cluster discards the messages of classic queues at the `delivery-limit` of any policy
  * that was not imported from RabbitMQ. The warning also covers the queues that are declared later.
  */
-export function deliveryLimitWarning(policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>, featureFlags: ReadonlySet<string>): string | undefined {
-  if (hasCapability(featureFlags, 'safeClassicDeliveryLimit') || !limitsClassicDeliveries(policy.origin)) return undefined
+export function deliveryLimitWarning(
+  policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>,
+  featureFlags: ReadonlySet<string>,
+): string | undefined {
+  if (hasCapability(featureFlags, 'safeClassicDeliveryLimit') || !limitsClassicDeliveries(policy.origin))
+    return undefined
   const parsed = parseJson(policy.definition)
   const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
   const limit = definition['delivery-limit']

@@ -4,7 +4,7 @@ import { type RequiredPermission, whenSettled } from '@warren/auth'
 import type { OffsetSpec, QueueHandle } from '@warren/broker'
 import { erlangBinary, type FieldTable, type FieldValue, fieldInteger, tableLookup } from '@warren/codec'
 import type { ExchangeName, QueueName, RoutingKey } from '@warren/kernel'
-import { murmurHash3, parseAgeMs, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { hashText, parseAgeMs, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import type { GroupOptions, StreamConsumeOptions } from '@warren/streams'
 import { Refusal } from '../node/session-error.ts'
 import { openQueue } from '../requests/access.ts'
@@ -156,8 +156,9 @@ function groupOptions(
 function filterDigest(reader: ArgumentReader): string {
   const values = [...new Set(reader.filterValues())].sort()
   const matchesUnfiltered = values.length === 0 || reader.flag(MATCH_UNFILTERED)
-  const bytes = Buffer.from(JSON.stringify([values, matchesUnfiltered, reader.text(SQL), reader.text(SELECTOR_ARGUMENT)]))
-  return [1, 2].map((seed) => murmurHash3(bytes, seed).toString(36)).join('.')
+  const text = JSON.stringify([values, matchesUnfiltered, reader.text(SQL), reader.text(SELECTOR_ARGUMENT)])
+  // One hash has only 32 bits.
+  return `${hashText(text)}.${hashText(`${text.length}${text}`)}`
 }
 
 class ArgumentReader {

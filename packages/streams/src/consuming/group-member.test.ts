@@ -38,7 +38,14 @@ function setUp(options = {}) {
     update: (_stream, member) => reports.push(member.report()),
     request: vi.fn(),
     join({ record }, _options, sink) {
-      const claim = { name: record.name, sink, hasLeft: false, commit() {}, dropFilter() {}, leave: () => (claim.hasLeft = true) }
+      const claim = {
+        name: record.name,
+        sink,
+        hasLeft: false,
+        commit() {},
+        dropFilter() {},
+        leave: () => (claim.hasLeft = true),
+      }
       claims.push(claim)
       return claim
     },

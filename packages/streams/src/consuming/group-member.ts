@@ -57,7 +57,12 @@ export class GroupMember implements FeedSource, LinkedMember {
     this.#subscription = subscription
     this.#dependencies = dependencies
     this.#stopped = stopped
-    this.#identity = dependencies.groups.identify({ group: group.name, label: `${channelName} ${consumerTag}`, user, filterDigest: group.filterDigest })
+    this.#identity = dependencies.groups.identify({
+      group: group.name,
+      label: `${channelName} ${consumerTag}`,
+      user,
+      filterDigest: group.filterDigest,
+    })
     this.#assigned = group.superStream === undefined ? [first.record.name] : []
   }
 
@@ -137,7 +142,9 @@ export class GroupMember implements FeedSource, LinkedMember {
       const ancestors = this.#ancestorsOf(partition)
       this.#joined.set(
         stream,
-        new GroupPartition(stream, ancestors, this.#identity, this.#subscription, this.#dependencies, () => this.#cancelForFilter()),
+        new GroupPartition(stream, ancestors, this.#identity, this.#subscription, this.#dependencies, () =>
+          this.#cancelForFilter(),
+        ),
       )
     }
   }

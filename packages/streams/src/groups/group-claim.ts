@@ -14,7 +14,10 @@ export interface ClaimSink {
   otherFilter?(): void
 }
 
-export type ClaimIdentity = Pick<MemberReport, 'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'filterDigest' | 'partitionIndex'>
+export type ClaimIdentity = Pick<
+  MemberReport,
+  'id' | 'group' | 'label' | 'user' | 'joinedAtMs' | 'filterDigest' | 'partitionIndex'
+>
 
 interface ClaimHost {
   update(claim: GroupClaim): void

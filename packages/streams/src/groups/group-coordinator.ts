@@ -247,7 +247,9 @@ export class GroupCoordinator implements StreamCoordinator {
     const { holder } = this.#store.state(group)
     const reading = (this.#members.get(group) ?? []).filter(isFiltering)
     const first =
-      reading.find((member) => isSame(member, holder)) ?? reading.find(({ assigned }) => assigned.length > 0) ?? reading[0]
+      reading.find((member) => isSame(member, holder)) ??
+      reading.find(({ assigned }) => assigned.length > 0) ??
+      reading[0]
     return first !== undefined && this.#dependencies.comparesFilters() ? first.report.filterDigest : undefined
   }
 

@@ -16,7 +16,10 @@ export function logSettings(record: QueueRecord | undefined): StreamSettings {
   const stream = record?.settings.stream
   if (record === undefined || stream === undefined) return WITHOUT_RETENTION
 
-  const derivedBytes = Math.max(Math.ceil((stream.bytesMax ?? Infinity) / SEGMENTS_PER_LIMIT), DERIVED_SEGMENT_BYTES_MIN)
+  const derivedBytes = Math.max(
+    Math.ceil((stream.bytesMax ?? Infinity) / SEGMENTS_PER_LIMIT),
+    DERIVED_SEGMENT_BYTES_MIN,
+  )
   const isDefault = valuesOf(record.settings).segmentBytes === undefined
   const segmentBytes = isDefault ? Math.min(stream.segmentBytes, derivedBytes) : stream.segmentBytes
   return {

@@ -40,7 +40,7 @@ function applyTargetGroupSizes(target: Change, updateQueue: UpdateQueue): void {
   }
 }
 
-/** CLASSICLIMIT-1 */
+/** The queues' settings must be those that a node derives from a snapshot with the flag. */
 function liftClassicDeliveryLimits(target: Change, updateQueue: UpdateQueue): void {
   for (const topology of target.state.vhosts.values()) {
     for (const { record } of topology.queues.values()) {

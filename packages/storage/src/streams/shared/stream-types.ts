@@ -152,6 +152,7 @@ export interface StreamLog {
   /** The memory of the publisher sequences, offsets and states. */
   readonly trackedBytes: number
   readonly diskBytes: number
+  readonly oldestSegmentBytes: number
   readonly segmentCount: number
   readonly unsyncedBytes: number
   /** Called after `syncedIndex` has advanced. */

@@ -35,7 +35,7 @@ export const QUEUE_ARGUMENTS: readonly KnownArgument[] = [
 export const STREAM_ARGUMENTS: readonly KnownArgument[] = [
   {"name":"x-max-length-bytes","title":"Max length bytes","kind":"bytes","help":"The size on disk to keep, for example 20 GiB."},
   {"name":"x-max-age","title":"Max age","kind":"text","help":"How long a stream keeps messages, for example 12h or 7D."},
-  {"name":"x-stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB."},
+  {"name":"x-stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB, or less with a size limit."},
   {"name":"x-initial-cluster-size","title":"Stream replicas","kind":"count","help":"The number of replicas of a new stream. The default is all nodes."},
   {"name":"x-stream-initial-offset","title":"Initial offset","kind":"count","help":"The offset of the first message. The default is 0."},
   {"name":"x-stream-compaction-key","title":"Compaction key","kind":"text","help":"Keeps only the latest message for each value of this header."},
@@ -68,7 +68,7 @@ export const QUEUE_POLICY_KEYS: readonly KnownArgument[] = [
   {"name":"expires-strategy","title":"Auto expire strategy","kind":"text","choices":["drop","dead-letter","when-empty"],"help":"drop deletes an expired queue with its messages; dead-letter first dead-letters them; when-empty waits until none is left."},
   {"name":"member-placement-tag","title":"Member placement tag","kind":"text","help":"The name of a tag in node_tags, for example az. The replicas are spread over its values."},
   {"name":"max-age","title":"Max age","kind":"text","help":"How long a stream keeps messages, for example 12h or 7D."},
-  {"name":"stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB."},
+  {"name":"stream-max-segment-size-bytes","title":"Stream segment size","kind":"bytes","help":"Retention deletes whole segments. The default is 500 MB, or less with a size limit."},
   {"name":"initial-cluster-size","title":"Stream replicas","kind":"count","help":"The number of replicas of a new stream. The default is all nodes."},
 ]
 
