@@ -24,6 +24,8 @@ export const SCARCE_FACTOR = 0.25
 export const MEMORY_USES = {
   /** When it is used up, large messages are read one at a time. */
   input: { share: 0.1, text: 'partly received messages', isPaced: true },
+  /** Waiting connections are not read any more. */
+  waitingInput: { share: 0.1, text: 'the input of waiting connections', isPaced: true },
   /** Publishes to overloaded targets wait, and the vhost's large messages are not read. */
   transit: { share: 0.05, text: 'messages that wait for a disk or another node', isPaced: true },
   /** A further large body waits, and requests fetch fewer messages. */
@@ -67,6 +69,7 @@ export const MEMORY_USE_NAMES = Object.keys(MEMORY_USES) as readonly MemoryUse[]
 /** The uses that consist of messages in transit. Only these shrink when publishers are blocked and consumers continue. */
 export const TRAFFIC_USES: readonly MemoryUse[] = [
   'input',
+  'waitingInput',
   'transit',
   'http',
   'output',
@@ -90,6 +93,7 @@ export function isLasting(use: MemoryUse): boolean {
 export function byUse<Value>(create: (use: MemoryUse) => Value): Record<MemoryUse, Value> {
   return {
     input: create('input'),
+    waitingInput: create('waitingInput'),
     transit: create('transit'),
     http: create('http'),
     transaction: create('transaction'),

@@ -235,7 +235,7 @@ describe('input', () => {
     })
     expect([charged, node.take()]).toEqual([[100, 250, 40], Array(3).fill('guard checked')])
     connection.input.append(Buffer.alloc(10), 0, 10)
-    connection.reading.hold()
+    connection.reading.requestBegun()
     expect(node.guarded).toEqual(new Set([connection]))
     connection.release()
     const { totalBytes, leakedBytes } = node.memory

@@ -25,7 +25,7 @@ import { OpenSession, type Session, type SessionHost } from './session.ts'
 import { clientNameOf, nameOf } from './transport/connection-names.ts'
 import { InputBuffer } from './transport/input-buffer.ts'
 import { INPUT_ALLOWANCE_BYTES, type MemoryGuard } from './transport/memory-guard.ts'
-import { Reading } from './transport/reading.ts'
+import { type ProtocolReading, Reading } from './transport/reading.ts'
 import type { ClientTransport } from './transport/transport.ts'
 
 /** The heap memory of an idle connection, with its session and its protocol. */
@@ -33,7 +33,9 @@ const CONNECTION_BYTES = 16_384
 const NO_FIELDS = {}
 
 /** A connection as protocols see it. */
-export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'recheckPermissions'>
+export type ClientConnection = Omit<OpenConnection, 'sink' | 'session' | 'reading' | 'recheckPermissions'> & {
+  readonly reading: ProtocolReading
+}
 
 /** How a protocol appears in the records of logins, and which rules apply to it. */
 export interface ProtocolNames {
@@ -124,8 +126,8 @@ export class OpenConnection implements SessionHost {
     this.serial = broker.nextSerial()
     this.name = nameOf(transport, broker, this.serial)
     this.work = new WorkSource('connection', this.name)
-    this.reading = new Reading(transport)
     this.account = broker.account.node.open()
+    this.reading = new Reading(transport, this.account, broker.config.channelBacklogBytesMax)
     this.input = new InputBuffer(this.account)
     this.#transportInput = this.account.lease('input')
     this.#guard = guard
@@ -159,6 +161,7 @@ export class OpenConnection implements SessionHost {
   /** Call it before processing each chunk of input. `inputHandled` must follow. */
   inputBegun(bytes: number): void {
     const { scheduler } = this.#broker.turn
+    this.reading.received(bytes)
     scheduler.beginInput(this.work)
     scheduler.charge(inputUnits(bytes))
   }
@@ -237,7 +240,7 @@ export class OpenConnection implements SessionHost {
   release(): void {
     this.close()
     this.leaveLimits()
-    this.reading.releaseAll()
+    this.reading.close()
     this.input.clear()
     this.#transportInput.release()
     this.#guard.remove(this)
@@ -305,10 +308,10 @@ export class OpenConnection implements SessionHost {
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
   wait<Value>(start: (resume: (value: Value) => void) => void, action: (value: Value) => void): void {
     this.sink.holdInput()
-    this.reading.hold()
+    this.reading.requestBegun()
     start((value) => {
       this.#finishedWaits += 1
-      this.reading.release()
+      this.reading.requestEnded()
       if (this.#isClosed) return
       this.#broker.turn.scheduler.runAs(this.work, () => {
         try {
@@ -324,7 +327,7 @@ export class OpenConnection implements SessionHost {
   #pauseForTurn(): void {
     if (this.#awaitsTurn) return
     this.#awaitsTurn = true
-    this.reading.hold()
+    this.reading.setWaiting('turn', true)
 
     const { scheduler } = this.#broker.turn
     const expectedUnits = this.work.turnUnits
@@ -336,7 +339,7 @@ export class OpenConnection implements SessionHost {
       }
       scheduler.reserve(expectedUnits)
       this.#awaitsTurn = false
-      this.reading.release()
+      this.reading.setWaiting('turn', false)
     }
     scheduler.defer(this.work, resume)
   }

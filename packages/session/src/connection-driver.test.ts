@@ -7,9 +7,15 @@ import { ConnectionDriver } from './connection-driver.ts'
 async function start() {
   const { broker, time, run } = await startBroker()
   const transport = new TestTransport(time)
-  const driver = new ConnectionDriver(broker, PROTOCOL, transport, { outputDrained() {} }, 10_000)
+  const driver = new ConnectionDriver(
+    broker,
+    PROTOCOL,
+    transport,
+    { outputDrained() {}, tick() {}, output: {} },
+    10_000,
+  )
   const checkAt = (ms: number, stallMs = 0) => driver.check(time.nowMs() + ms, stallMs)
-  return { broker, driver, transport, checkAt, run }
+  return { broker, driver, transport, checkAt, run, time }
 }
 
 test('the traffic includes each read and the output that waits', async () => {
@@ -51,25 +57,50 @@ test('any output postpones the next heartbeat', async () => {
   expect(checkAt(3_000)).toBe('heartbeatDue')
 })
 
-test('reading pauses each time that the output is full, until it has drained', async () => {
+test('reading pauses each time that a full output has taken too many responses, until it has drained', async () => {
   const { driver, transport, run } = await start()
   const megabyte = Buffer.alloc(1_048_576)
   transport.write = (_buffer, done) => pending.push(done)
   const pending: (() => void)[] = []
 
   for (let round = 0; round < 2; round += 1) {
-    driver.pauseIfOutputIsFull()
+    driver.pauseForResponses()
     expect(transport.isPaused).toBe(false)
 
     for (let n = 0; n < 100; n += 1) driver.output.appendView(megabyte)
-    driver.pauseIfOutputIsFull()
-    driver.pauseIfOutputIsFull()
+    driver.pauseForResponses()
+    driver.output.appendView(megabyte)
+    driver.pauseForResponses()
+    expect(transport.isPaused, 'after deliveries, and responses up to the limit').toBe(false)
+
+    driver.output.append(Buffer.alloc(1))
+    driver.pauseForResponses()
+    driver.pauseForResponses()
     expect(transport.isPaused).toBe(true)
 
     for (const done of pending.splice(0)) done()
     run()
   }
   expect(transport.isPaused).toBe(false)
+})
+
+test('a waiting connection is read slowly only after its login, and outside an alarm (READ-2)', async () => {
+  const { driver, transport, time } = await start()
+  const { client } = driver
+  transport.readSlowly = vi.fn()
+  const isReadInNextRound = () => {
+    transport.readSlowly.mockClear()
+    time.advance(500)
+    return transport.readSlowly.mock.calls.some(([, isReading]) => isReading)
+  }
+  client.reading.requestBegun()
+  expect(isReadInNextRound(), 'before the login').toBe(false)
+
+  client.session = { alarmReason: undefined, channels: [], grants: { recheck() {} } }
+  expect(isReadInNextRound(), 'outside an alarm').toBe(true)
+
+  client.session.alarmReason = 'low on memory'
+  expect(isReadInNextRound(), 'during an alarm').toBe(false)
 })
 
 test('a client that has used up a turn is not read until its deferred work is done', async () => {
@@ -95,7 +126,7 @@ test('a client that has used up a turn is not read until its deferred work is do
 
 test('a login that completes after the transport has closed changes no deadline', async () => {
   const { driver, checkAt } = await start()
-  driver.client.reading.hold()
+  driver.client.reading.requestBegun()
 
   driver.transportClosed()
   driver.setHeartbeats(2, 1)

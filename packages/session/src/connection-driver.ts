@@ -61,8 +61,6 @@ export class ConnectionDriver {
   /** Sends the refusal of a login at the present deadline. */
   #refuse: (() => void) | undefined = undefined
   #isTransportClosed = false
-  /** Reading is paused until the client has read its responses. */
-  #awaitsOutput = false
   /** Input has arrived since the last `check`. */
   #hasReceived = false
   #receivedBytes = 0
@@ -75,8 +73,7 @@ export class ConnectionDriver {
     this.#sink = sink
     this.#liveness = new Liveness(broker.services.clock.nowMs(), loginTimeoutMs)
     this.output = broker.createOutbox(transport, () => {
-      if (this.#awaitsOutput) this.client.reading.release()
-      this.#awaitsOutput = false
+      this.client.reading.pauseForResponses(false)
       sink.outputDrained()
     })
     this.client = broker.connect(protocol, transport, sink)
@@ -105,11 +102,11 @@ export class ConnectionDriver {
     this.#receivedCount += 1
   }
 
-  /** Hot. Stops reading from a client that does not read its responses, until the output has drained. */
-  pauseIfOutputIsFull(): void {
-    if (this.#awaitsOutput || !this.output.isFull()) return
-    this.#awaitsOutput = true
-    this.client.reading.hold()
+  /** Hot. READ-4. Returns true if the client has too many unread responses. Its input then waits until `outputDrained`. */
+  pauseForResponses(): boolean {
+    if (this.output.mayRespond()) return false
+    this.client.reading.pauseForResponses(true)
+    return true
   }
 
   /** As in `Liveness`. Ignored once the transport has closed. */

@@ -17,7 +17,7 @@ function start(count = 1, closes = (_serial: number) => false) {
     }
     const session = { channels: [{ checkTimeout: (nowMs: number) => timeoutChecks.push(nowMs) }] }
     const recheckPermissions = () => rechecks.push([sinceStart(), serial])
-    connections.set(serial, { serial, sink: { tick }, session, recheckPermissions })
+    connections.set(serial, { serial, sink: { tick }, reading: { endRound: () => false }, session, recheckPermissions })
   }
   for (let serial = 1; serial <= count; serial += 1) add(serial)
   const timer = new ConnectionTimer(connections, { clock: time, timers: time })

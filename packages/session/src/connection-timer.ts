@@ -1,7 +1,11 @@
-/** Checks all connections of a node twice a second: heartbeats, deadlines, delivery timeouts and revoked permissions. */
+/**
+ * Checks all connections of a node twice a second: heartbeats, deadlines, delivery timeouts and revoked permissions. It
+ * also paces the slow reading of waiting connections.
+ */
 import { afterOnSharedTick, type Clock, type Timer, type Timers } from '@warren/kernel'
 import type { OpenConnection } from './client-connection.ts'
 import { TIMEOUT_CHECK_MS } from './consuming/delivery-timeout.ts'
+import { Reading } from './transport/reading.ts'
 
 /** Each connection's permissions are rechecked in one of this many rounds: every five seconds. */
 const RECHECK_ROUNDS = 10
@@ -16,6 +20,8 @@ interface Round {
   readonly isTimeoutCheckDue: boolean
   /** Selects the connections whose permissions are rechecked, so that no round has all of them. */
   readonly recheckSlot: number
+  /** The connections to read slowly at the end of the round (READ-2). */
+  readonly waiting: Reading[]
 }
 
 export class ConnectionTimer {
@@ -64,7 +70,7 @@ export class ConnectionTimer {
     if (isTimeoutCheckDue) this.#timeoutsCheckedAtMs = nowMs
     const recheckSlot = (this.#recheckSlot + 1) % RECHECK_ROUNDS
     this.#recheckSlot = recheckSlot
-    this.#continue(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, recheckSlot })
+    this.#continue(this.#connections.values(), { nowMs, stallMs, isTimeoutCheckDue, recheckSlot, waiting: [] })
   }
 
   #continue(connections: Iterator<OpenConnection>, round: Round): void {
@@ -73,6 +79,9 @@ export class ConnectionTimer {
     for (let next = connections.next(); next.done !== true; next = connections.next()) {
       const connection = next.value
       if (connection.sink.tick(nowMs, stallMs)) closed += 1
+      const { reading, session } = connection
+      // An alarm must stop publishers, and a client that has not logged in gets no memory.
+      if (reading.endRound() && session !== undefined && session.alarmReason === undefined) round.waiting.push(reading)
       if (isTimeoutCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkTimeout(nowMs)
       if (connection.serial % RECHECK_ROUNDS === recheckSlot) {
         connection.recheckPermissions()
@@ -83,6 +92,7 @@ export class ConnectionTimer {
       this.#timer = this.#timers.after(0, () => this.#continue(connections, round))
       return
     }
+    Reading.readSlowly(round.waiting)
     this.#timer = undefined
     if (this.#connections.size > 0) this.#later()
   }

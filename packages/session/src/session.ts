@@ -319,7 +319,7 @@ export class OpenSession implements ChannelHost {
   holdInputUntilAlarmsEnd(): void {
     if (this.#isInputBlocked) return
     this.#isInputBlocked = true
-    this.#host.reading.hold()
+    this.#host.reading.setWaiting('alarm', true)
     this.#host.sink.holdInput()
   }
 
@@ -342,7 +342,7 @@ export class OpenSession implements ChannelHost {
     for (const publish of this.#blockedPublishes.splice(0)) publish()
     if (!wasInputBlocked) return
     sink.resumeInput()
-    reading.release()
+    reading.setWaiting('alarm', this.#isInputBlocked) // The resumed input may have met a new alarm.
   }
 
   /** An empty lease for unfinished work, which `holdBytes` enlarges. */

@@ -88,20 +88,27 @@ test('STOMP-4: a backlog at the limit does not pause the socket', async () => {
   expect(client.transport.isPaused).toBe(false)
 })
 
-test('while the output is full no frame is executed, and frames and deliveries continue when it has drained', async () => {
+test('frames wait only behind too many unread receipts, and continue with the deliveries when the output has drained', async () => {
   const { client, broker, fill, queues } = await singleNode()
   await fill('x'.repeat(2_200_000), 'next')
   client.transport.isStuck = true
   await client.send('SUBSCRIBE', { destination: 'q' }).frames()
   broker.memory.setLimit('output', 0)
 
+  await client.send('SEND', { destination: 'second' }).frames()
+  expect(queues(), 'behind a large delivery').toHaveLength(2)
+
+  for (let count = 0; count < 600; count += 1) {
+    const receipt = 'r'.repeat(1_000)
+    client.send('BEGIN', { transaction: 't', receipt }).send('ABORT', { transaction: 't', receipt })
+  }
   await client.send('SEND', { destination: 'other', receipt: 1 }).frames()
-  expect(queues()).toHaveLength(1)
+  expect(queues(), 'behind 1.2 MB of receipts').toHaveLength(2)
 
   broker.memory.setLimit('output', 100_000_000)
   client.transport.isStuck = false
   client.transport.unstick()
-  expect((await client.summary()).slice(1).sort()).toEqual(['MESSAGE next', 'RECEIPT 1'])
+  expect((await client.summary()).slice(1)).toEqual(expect.arrayContaining(['MESSAGE next', 'RECEIPT 1']))
 })
 
 test('empty transactions are refused when the memory for transactions is used up', async () => {

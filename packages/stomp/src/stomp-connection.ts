@@ -2,8 +2,8 @@
  * One STOMP client: login, the loop that executes its frames, heartbeats and the close. `receive` never throws because of
  * a client's input.
  *
- * STOMP-4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the socket is not
- * read. Only a settlement may pass the SEND frames that an alarm blocks (ALARM-2).
+ * STOMP-4 Frames are executed one at a time. While one waits, later input is buffered; above a limit the connection
+ * waits. Only a settlement may pass the SEND frames that an alarm blocks (ALARM-2).
  * STOMP-5 Frames that arrived before the transport closed are still executed (FINISH-1 to FINISH-3).
  */
 
@@ -87,7 +87,6 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
   #isDraining = false
   /** The last attempt to execute a frame had to wait. */
   #isWaiting = false
-  #isOverLimit = false
   /** The connection has ended, and its last output may not be sent yet. */
   #isFlushing = false
 
@@ -126,7 +125,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     this.#reader.release()
     if (outcome === 'idle' && this.#reader.isInMessage) this.#session?.messageBegun()
     if (this.#driver.isTransportClosed && (outcome === 'idle' || this.#driver.mustDiscardInput)) this.#close()
-    else this.#limitBacklog()
+    else this.#client.reading.backlogChanged(this, this.#isWaiting ? this.#reader.bufferedBytes : 0)
   }
 
   /** The session must not be asked to publish while it announces confirms, so the next frame waits for the next turn. */
@@ -270,7 +269,7 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
 
   /** Hot path. `idle` means that more input is needed. */
   #step(): 'idle' | 'working' | 'waiting' {
-    if (this.#state === 'closed' || this.#state === 'opening' || this.#holds > 0 || this.output.isFull())
+    if (this.#state === 'closed' || this.#state === 'opening' || this.#holds > 0 || !this.output.mayRespond())
       return 'waiting'
     const session = this.#session
     try {
@@ -363,14 +362,6 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     const server = this.config.hidesServer ? '' : `server:${product}/${version}\n`
     const headers = `${server}session:${this.sessionId}\nheart-beat:${header}\nversion:${this.frames.version}\n`
     this.frames.text(`CONNECTED\n${headers}\n${FRAME_END}`, 0)
-  }
-
-  #limitBacklog(): void {
-    const isOver = this.#isWaiting && this.#reader.bufferedBytes > this.#services.config.channelBacklogBytesMax
-    if (isOver === this.#isOverLimit) return
-    this.#isOverLimit = isOver
-    if (isOver) this.#client.reading.hold()
-    else this.#client.reading.release()
   }
 
   /** Ends the session, which requeues its unacknowledged messages. No further frame is executed. */

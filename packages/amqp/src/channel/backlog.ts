@@ -15,6 +15,7 @@ export class Backlog {
   #filled = 0
   /** The size of the buffer that the scanner is reading. */
   #scanned = 0
+  #isPutBack = false
 
   constructor(frameBytesMax: number, account: Account) {
     this.#lease = account.lease('input')
@@ -47,6 +48,10 @@ export class Backlog {
 
   /** Returns the scanner positioned at the next frame, or undefined if the backlog is empty. */
   next(): FrameScanner | undefined {
+    if (this.#isPutBack) {
+      this.#isPutBack = false
+      return this.#scanner
+    }
     for (;;) {
       if (this.#scanned > 0 && this.#scanner.next() !== 0) return this.#scanner
       if (this.#scanned > 0) this.#lease.shrink(this.#scanned)
@@ -58,7 +63,13 @@ export class Backlog {
     }
   }
 
+  /** Makes `next` return its last frame again. */
+  putBack(): void {
+    this.#isPutBack = true
+  }
+
   clear(): void {
+    this.#isPutBack = false
     this.#lease.resize(0)
     this.#filling = NO_BYTES
     this.#filled = 0

@@ -202,6 +202,55 @@ test('requests of a client that does not read its answers wait', async () => {
   expect(answers.filter(({ method }) => method.kind === 'basic.get-ok')).toHaveLength(2_000)
 })
 
+/** A worker that does not read, while a delivery above the limit of its output is on its way. */
+async function openBusyWorker() {
+  const { cluster, client } = await open()
+  for (const name of ['jobs', 'results']) await client.declareQueue(1, name)
+  const worker = await cluster.open()
+  await worker.channel(1)
+  await worker.call(1, consumeOf('jobs', 'w', { noAck: false }))
+  worker.transport.isStuck = true
+  client.publish(1, 'jobs', Buffer.alloc(3_000_000))
+  await client.all()
+  cluster.node().broker.memory.setLimit('output', 0)
+  const results = async () => (await client.call(1, queueDeclare('results'))).method.messageCount
+  return { cluster, worker, results }
+}
+
+test.each([false, true])(
+  'a worker publishes behind an unread delivery, with confirms: %s (OUTBOX-4)',
+  async (confirms) => {
+    const { worker, results } = await openBusyWorker()
+
+    if (confirms) worker.send(1, { kind: 'confirm.select', noWait: false })
+    worker.publish(1, 'results', Buffer.alloc(2_000_000), { mandatory: confirms })
+    worker.send(1, { kind: 'basic.ack', deliveryTag: 1, multiple: false })
+    await worker.all()
+
+    expect(await results()).toBe(1)
+    expect(worker.transport.isPaused).toBe(false)
+  },
+)
+
+test('unread returns stop the publishes that may be returned, and no others (READ-4)', async () => {
+  const { cluster, worker, results } = await openBusyWorker()
+  const publishUnroutable = () => worker.publish(1, 'nowhere', Buffer.alloc(1_500_000), { mandatory: true })
+
+  publishUnroutable()
+  worker.publish(1, 'results', 'needs no response')
+  await worker.all()
+  expect(await results()).toBe(1)
+
+  publishUnroutable()
+  await worker.all()
+  expect(worker.transport.isPaused).toBe(true)
+  expect(cluster.node().broker.listConnections()[1]?.sendPending).toBeLessThan(5_000_000)
+
+  worker.transport.isStuck = false
+  worker.transport.unstick()
+  expect(await worker.kinds()).toEqual(['basic.deliver', 'basic.return', 'basic.return'])
+})
+
 test('a channel.close behind a method that fails is answered', async () => {
   const { client } = await open()
   client.send(1, queueDeclare('nope', { passive: true }), queueDeclare('q'), CLOSE, { kind: 'channel.close-ok' })

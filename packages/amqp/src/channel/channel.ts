@@ -1,8 +1,8 @@
 /**
  * One channel of a connection. Its methods are executed in order, one at a time.
  *
- * CHANNEL-1 While the session channel is busy, or the client does not read its responses, later frames are copied to
- * the backlog. Above its limit the connection stops reading; nothing is dropped.
+ * CHANNEL-1 While the session channel is busy, or a frame waits until the client has read its output, later frames are
+ * copied to the backlog. Above its limit the connection waits; nothing is dropped.
  * CHANNEL-2 After channel.close was sent, only channel.open, close and close-ok are processed, including those in the
  * backlog.
  */
@@ -10,6 +10,7 @@
 import {
   type AmqpError,
   BASIC_ACK,
+  BASIC_GET,
   BASIC_NACK,
   BASIC_PUBLISH,
   BASIC_REJECT,
@@ -22,6 +23,8 @@ import {
   type FrameScanner,
   isSettlement,
   NACK_REQUEUE,
+  PUBLISH_MANDATORY,
+  publishBitsOffset,
   REJECT_REQUEUE,
   readMethodId,
   SETTLEMENT_MULTIPLE,
@@ -75,7 +78,6 @@ export class Channel implements ChannelSink {
   readonly #whenIdle: (() => void)[] = []
   #state: ChannelState = 'open'
   #isDraining = false
-  #isOverLimit = false
   /** The backlog has nothing but publishes. */
   #holdsOnlyPublishes = true
   /** A channel.close has been put into the backlog. */
@@ -95,9 +97,25 @@ export class Channel implements ChannelSink {
 
   /** Processes the current frame of `scanner`. Throws the error that closes the channel or the connection. */
   receive(scanner: FrameScanner): void {
-    const mustWait = this.#channel.isBusy || !this.#backlog.isEmpty || this.#host.outbox.isFull()
+    const mustWait = this.#channel.isBusy || !this.#backlog.isEmpty || this.#waitsForOutput(scanner)
     if (mustWait && this.#state !== 'closing' && !this.#passesBlockedPublishes(scanner)) this.#hold(scanner)
     else this.#frame(scanner, mustWait)
+  }
+
+  /** OUTBOX-4. A frame that needs no response never waits. */
+  #waitsForOutput(scanner: FrameScanner): boolean {
+    const { outbox } = this.#host
+    if (!outbox.isFull() || scanner.type !== FRAME_METHOD) return false
+
+    const { buffer, payloadStart, payloadEnd } = scanner
+    const id = readMethodId(buffer, payloadStart, payloadEnd)
+    if (id === BASIC_GET) return true // Its response is a whole message.
+    if (isSettlementId(id)) return false
+    if (id === BASIC_PUBLISH && !this.#methods.isConfirming) {
+      const bits = buffer[publishBitsOffset(buffer, payloadStart, payloadEnd)] ?? 0
+      if ((bits & PUBLISH_MANDATORY) === 0) return false
+    }
+    return !outbox.mayRespond()
   }
 
   /** ALARM-2. A settlement that would be an error waits, so that it cannot close the channel before the publishes. */
@@ -243,7 +261,7 @@ export class Channel implements ChannelSink {
     this.#state = state
     // A failed channel's backlog may contain a channel.close that needs a response.
     if (state !== 'awaitingCloseOk') this.#backlog.clear()
-    this.#updateLimit()
+    this.#reportBacklog()
   }
 
   #hold(scanner: FrameScanner): void {
@@ -258,15 +276,19 @@ export class Channel implements ChannelSink {
     if (this.#backlog.isEmpty) this.#holdsOnlyPublishes = true
     if (id !== undefined && id !== BASIC_PUBLISH) this.#holdsOnlyPublishes = false
     this.#backlog.append(scanner)
-    this.#updateLimit()
+    this.#reportBacklog()
   }
 
   #drain(): void {
     if (this.#isDraining) return
     this.#isDraining = true
-    while (this.#state === 'closed' || (!this.#channel.isBusy && !this.#host.outbox.isFull())) {
+    while (this.#state === 'closed' || !this.#channel.isBusy) {
       const scanner = this.#backlog.next()
       if (scanner === undefined) break
+      if (this.#state !== 'closed' && this.#waitsForOutput(scanner)) {
+        this.#backlog.putBack()
+        break
+      }
       try {
         if (this.#state !== 'closed') this.#frame(scanner)
         else this.#host.receive(scanner) // The frame follows close-ok and belongs to the next channel of this number.
@@ -275,7 +297,7 @@ export class Channel implements ChannelSink {
       }
     }
     this.#isDraining = false
-    this.#updateLimit()
+    this.#reportBacklog()
     if (this.#whenIdle.length > 0) this.#notifyIfIdle()
   }
 
@@ -284,12 +306,8 @@ export class Channel implements ChannelSink {
     for (const done of this.#whenIdle.splice(0)) done()
   }
 
-  #updateLimit(): void {
-    const isOver = this.#backlog.bytes > this.#host.services.config.channelBacklogBytesMax
-    if (isOver === this.#isOverLimit) return
-    this.#isOverLimit = isOver
-    if (isOver) this.#host.client.reading.hold()
-    else this.#host.client.reading.release()
+  #reportBacklog(): void {
+    this.#host.client.reading.backlogChanged(this, this.#backlog.bytes)
   }
 }
 

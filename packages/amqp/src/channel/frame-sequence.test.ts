@@ -42,6 +42,7 @@ describe('waiting frames (CHANNEL-1)', () => {
     const { client } = await openScriptedChannel()
     const { connection } = client
     connection.output.isFull = () => true
+    connection.output.mayRespond = () => false
 
     client.send(1, QOS)
     client.send(0, { kind: 'connection.close', ...CLOSE_FIELDS })
@@ -56,6 +57,7 @@ describe('waiting frames (CHANNEL-1)', () => {
     const { client } = await openScriptedChannel()
     const { connection } = client
     connection.output.isFull = () => true
+    connection.output.mayRespond = () => false
     client.send(1, QOS)
 
     connection.output.isFull = () => false

@@ -25,6 +25,8 @@ const REPLY_PREFIX = REPLY_QUEUE
 type Reply = (response: Method) => void
 
 export class Methods {
+  /** The client has asked for confirms. */
+  isConfirming = false
   readonly #channel: SessionChannel
   readonly #writer: ChannelWriter
   /** The queue that the empty name stands for: the last one declared on the channel. */
@@ -108,6 +110,7 @@ export class Methods {
         if (method.kind === 'basic.recover') reply({ kind: 'basic.recover-ok' })
         break
       case 'confirm.select':
+        this.isConfirming = true
         channel.enableConfirms(this.#writer, () => reply({ kind: 'confirm.select-ok' }))
         break
       case 'tx.select':

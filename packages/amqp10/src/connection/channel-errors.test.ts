@@ -10,17 +10,16 @@ const FLOW = encode(described('flow', [0, 1, 0, 1]))
 const END = encode(described('end'))
 const ABORT = { kind: 'internal', cause: new Error('aborted') }
 
-/** A session whose channel the test controls. Its backlog may hold one flow. `sent` has the frames after the begin. */
+/** A session whose channel the test controls. `sent` has the frames after the begin. */
 function start() {
   const sent = []
   const scheduled = []
   const account = new NodeMemory().open()
-  const config = { channelBacklogBytesMax: FLOW.length + FRAME_OVERHEAD_BYTES }
   const owner = {
     config: { linksMax: 1 },
     workspace: new Workspace(),
-    broker: { services: { config, timers: { soon: (run) => scheduled.push(run) }, channelLog: { error() {} } } },
-    client: { record() {}, recordClose() {}, reading: { hold: vi.fn(), release: vi.fn() } },
+    broker: { services: { config: {}, timers: { soon: (run) => scheduled.push(run) }, channelLog: { error() {} } } },
+    client: { record() {}, recordClose() {}, reading: { backlogChanged: vi.fn() } },
     session: { account, lease: (use) => account.lease(use) },
     frames: { performative: (_channel, code) => sent.push(code), flow: () => sent.push(Code.flow) },
     raise: vi.fn(),
@@ -85,20 +84,17 @@ test('a session that has failed closes its channel once, and sends no second end
   expect(channel.close).toHaveBeenCalledTimes(1)
 })
 
-test('the socket is paused only above the backlog limit, and is resumed once', () => {
+test('each change of the backlog is reported to the connection', () => {
   const { session, owner, channel, receive } = start()
-  const { hold, release } = owner.client.reading
+  const bytes = FLOW.length + FRAME_OVERHEAD_BYTES
   channel.isBusy = true
 
   receive(FLOW)
-  expect(hold).not.toHaveBeenCalled()
-
   receive(FLOW)
-  expect(hold).toHaveBeenCalledTimes(1)
-
   channel.isBusy = false
   session.ready()
-  expect(release).toHaveBeenCalledTimes(1)
+
+  expect(owner.client.reading.backlogChanged.mock.calls.map(([, held]) => held)).toEqual([bytes, 2 * bytes, bytes, 0])
 })
 
 test('a terminated session drops its backlog, and neither sends nor uses its channel', () => {

@@ -85,7 +85,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
     this.#driver.received(length)
     if (this.#state !== 'closed' && this.#state !== 'refusing' && this.#state !== 'finishing') {
       this.#reader.receive(chunk, length)
-      this.#driver.pauseIfOutputIsFull()
+      this.#driver.pauseForResponses()
     }
     this.client.inputHandled(length)
   }

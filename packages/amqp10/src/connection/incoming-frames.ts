@@ -76,6 +76,7 @@ export class IncomingFrames {
   terminate(): void {
     this.#withheld.clear()
     this.#backlog.release()
+    this.#connection.client.reading.backlogChanged(this, 0)
     this.#isTerminated = true
   }
 
@@ -85,15 +86,14 @@ export class IncomingFrames {
   }
 
   #postpone(frame: Buffer): void {
-    const { broker, client } = this.#connection
-    const max = broker.services.config.channelBacklogBytesMax
+    const { reading } = this.#connection.client
     const bytes = frame.length + FRAME_OVERHEAD_BYTES
     this.#backlog.grow(bytes)
-    if (this.#backlog.bytes > max && this.#backlog.bytes - bytes <= max) client.reading.hold()
+    reading.backlogChanged(this, this.#backlog.bytes)
     this.#tasks.add(() => {
       if (this.#isTerminated) return
       this.#backlog.shrink(bytes)
-      if (this.#backlog.bytes <= max && this.#backlog.bytes + bytes > max) client.reading.release()
+      reading.backlogChanged(this, this.#backlog.bytes)
       this.#dispatch(frame, 0, frame.length)
     })
   }

@@ -217,9 +217,9 @@ test.each([
   expect(lastReason()).toEqual(isDropped ? expect.stringContaining('send_timeout') : undefined)
 })
 
-test('a client whose output is full is paused instead of closed', async () => {
+test('a client with too many unread responses is paused instead of closed', async () => {
   const { client, transport, sink } = await connect()
-  vi.spyOn(sink.output, 'isFull').mockReturnValue(true)
+  vi.spyOn(sink.output, 'mayRespond').mockReturnValue(false)
 
   client.send({ cmd: 'pingreq' })
 

@@ -335,7 +335,12 @@ test('a client that does not read its responses is not read either, until it cat
   client.transport.isStuck = true
   await world.publish('t', Buffer.alloc(65 * 2 ** 20))
   client.send({ cmd: 'pingreq' })
-  expect(client.transport.isPaused).toBe(true)
+  expect(client.transport.isPaused, 'behind a large delivery').toBe(false)
+
+  const pings = Buffer.alloc(2 * 2 ** 20, Buffer.from([0xc0, 0]))
+  client.bytes(pings)
+  await world.cluster.quiet()
+  expect(client.transport.isPaused, 'behind 2 MiB of responses').toBe(true)
   client.transport.isStuck = false
   client.transport.unstick()
   expect(client.transport.isPaused).toBe(false)

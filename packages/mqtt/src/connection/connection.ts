@@ -119,7 +119,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     this.#driver.received(length)
     this.#intake.receive(chunk, length)
     this.#delay?.received()
-    this.#driver.pauseIfOutputIsFull()
+    this.#driver.pauseForResponses()
     this.#connection.inputHandled(length)
     readAhead?.received(length)
   }
@@ -137,7 +137,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
     const isHeld = isBlocked || this.awaitsPredecessor || this.#transport.hasHeldInput === true
-    const wasDelayed = isHeld || reading.isPaused
+    const wasDelayed = isHeld || reading.isPaused || reading.waitingBytes > 0
     // A half-open connection can have stopped in the middle of a packet.
     const isCutOff = this.#isMidPacket && this.#recentBytes + this.#earlierBytes === 0
     const mayHaveInput = this.#isInBurst || wasDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)
@@ -148,6 +148,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
     const readAhead = new ReadAhead({
       timers: this.#broker.services.timers,
       transport: this.#transport,
+      reading,
       silentMs: this.#broker.services.clock.nowMs() - this.#activeAtMs,
       isFull: () => this.#intake.pendingBytes > READ_AHEAD_BYTES_MIN && account.isFull('input'),
       mayWaitInSocket: () => this.#mayWaitInSocket,
@@ -478,7 +479,7 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
       this.#driver.beginClose(LINGER_MS)
       this.#driver.end(LINGER_MS)
     })
-    if (!isDelivered) this.#connection.reading.hold()
+    if (!isDelivered) this.#connection.reading.pauseForClose(true)
   }
 
   #stop(): void {

@@ -23,8 +23,6 @@ export class DelayedOpening {
   readonly #host: DelayedOpeningHost
   #timer: Timer
   #state: 'beforeConnack' | 'afterConnack' | 'ended' = 'beforeConnack'
-  /** The opening's hold on reading is suspended. */
-  #isReading = false
 
   constructor(host: DelayedOpeningHost) {
     this.#host = host
@@ -35,13 +33,13 @@ export class DelayedOpening {
     if (this.#state !== 'afterConnack') return
     const { intake, output } = this.#host
     for (let count = intake.takePendingPings(); count > 0; count -= 1) output.append(PINGRESP_PACKET)
-    this.#setReading(intake.pendingBytes < WAITING_BYTES_MAX)
+    this.#host.reading.readDuringRequest(intake.pendingBytes < WAITING_BYTES_MAX)
   }
 
   end(): void {
     this.#state = 'ended'
     this.#timer.cancel()
-    this.#setReading(false)
+    this.#host.reading.readDuringRequest(false)
   }
 
   #acceptLater(): Timer {
@@ -53,12 +51,5 @@ export class DelayedOpening {
       else this.#timer = this.#acceptLater()
       this.received()
     })
-  }
-
-  #setReading(isReading: boolean): void {
-    if (isReading === this.#isReading) return
-    this.#isReading = isReading
-    if (isReading) this.#host.reading.release()
-    else this.#host.reading.hold()
   }
 }

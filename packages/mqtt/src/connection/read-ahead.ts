@@ -8,7 +8,7 @@
  * closed socket, which discards the backlog.
  */
 import type { Timer, Timers } from '@warren/kernel'
-import type { Transport } from '@warren/session'
+import type { ClientConnection, Transport } from '@warren/session'
 
 /** More than the socket buffers hold with the defaults of Linux: 4 MiB to send, and up to 32 MiB to receive. */
 const SOCKET_BUFFER_BYTES = 40 * 1024 ** 2
@@ -37,11 +37,9 @@ const FULL_SOCKET_BYTES = 49_152
 
 interface ReadAheadHost {
   readonly timers: Timers
+  readonly transport: Pick<Transport, 'facts' | 'hasIncompleteInput' | 'hasHeldInput'>
   /** Nothing else pauses it during the read-ahead. */
-  readonly transport: Pick<
-    Transport,
-    'facts' | 'hasIncompleteInput' | 'hasHeldInput' | 'pauseReading' | 'resumeReading'
-  >
+  readonly reading: Pick<ClientConnection['reading'], 'waitingBytes' | 'pauseForClose'>
   /** How long the client had been silent before the takeover. */
   readonly silentMs: number
   /** The node has no memory for more unprocessed input. */
@@ -59,6 +57,8 @@ interface ReadAheadHost {
 
 export class ReadAhead {
   readonly #host: ReadAheadHost
+  /** The input that the node has read slowly comes on top of that in the socket buffers. */
+  readonly #bytesMax: number
   /** Undefined after the end. */
   #timer: Timer | undefined
   #rounds = 0
@@ -77,6 +77,7 @@ export class ReadAhead {
 
   constructor(host: ReadAheadHost) {
     this.#host = host
+    this.#bytesMax = SOCKET_BUFFER_BYTES + host.reading.waitingBytes
     this.#silentRoundsLeft = Math.max(SILENT_ROUNDS_MIN, SILENT_ROUNDS_MAX - Math.floor(host.silentMs / ROUND_MS))
     this.#timer = host.timers.after(ROUND_MS, () => this.#nextRound())
   }
@@ -89,7 +90,7 @@ export class ReadAhead {
     this.#receivedBytes += bytes
     this.#roundBytes += bytes
     this.#silentRoundsLeft = SILENT_ROUNDS_MAX
-    if (this.#receivedBytes > SOCKET_BUFFER_BYTES) this.end()
+    if (this.#receivedBytes > this.#bytesMax) this.end()
     else this.#setPaused(!this.hasEnded && this.#host.isFull())
   }
 
@@ -108,8 +109,7 @@ export class ReadAhead {
   #setPaused(isPaused: boolean): void {
     if (isPaused === this.#isPaused) return
     this.#isPaused = isPaused
-    if (isPaused) this.#host.transport.pauseReading()
-    else this.#host.transport.resumeReading()
+    this.#host.reading.pauseForClose(isPaused)
   }
 
   #nextRound(): void {

@@ -1,4 +1,4 @@
-/** Input that has not reached the protocol yet (FENCE-2, MQTTCONN-6), with the real fence, listener and sockets. */
+/** Input that has not reached the protocol yet (FENCE-2, MQTTCONN-6, READ-3), with the real fence, listener and sockets. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
@@ -277,4 +277,70 @@ test.each([
   keepBack(0)
   await until(() => events.includes('second'))
   expect(transport.hasIncompleteInput()).toBe(false)
+})
+
+describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
+  const TEXT = Array.from({ length: 100_000 }, (_, number) => number).join()
+
+  /** Resolves when the node has read all of `TEXT` from a paused socket. */
+  async function sendWhilePaused() {
+    const { events, fence, accept, connections, port } = await listenBehindFence(layer)
+    fence.isInputHeld = false
+    const tcp = connect({ host: '127.0.0.1', port }).on('error', () => {})
+    const socket =
+      layer === 'TCP' ? tcp : connectTls({ socket: tcp, host: '127.0.0.1', ca: readFileSync(authority.file('ca')) })
+    socket.on('error', () => {}).resume()
+    onTestFinished(() => void socket.destroy())
+    await until(() => accept.mock.calls.length > 0)
+    const [[transport]] = accept.mock.calls
+    const reader = {
+      readBytes: 0,
+      heldBytes: 0,
+      slowInputAdded: (bytes, heldBytes) => Object.assign(reader, { readBytes: reader.readBytes + bytes, heldBytes }),
+      slowInputRemoved: (heldBytes) => Object.assign(reader, { heldBytes }),
+    }
+    transport.pauseReading()
+    transport.readSlowly(reader, true)
+    socket.write(TEXT)
+    await until(() => reader.readBytes === TEXT.length)
+    return { events, connections, tcp, socket, transport, reader }
+  }
+
+  test('waits for the end of the pause, and precedes the input that is still in the socket', async () => {
+    const { events, socket, transport, reader } = await sendWhilePaused()
+    transport.readSlowly(reader, false)
+    await new Promise((resolve) => socket.end('last', resolve))
+    expect(events).toEqual([])
+    expect(reader.heldBytes).toBeGreaterThanOrEqual(TEXT.length)
+
+    transport.resumeReading()
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}lastclosed`)
+    expect(reader.heldBytes).toBe(0)
+  })
+
+  test("keeps the socket open after the client's end, until the protocol has it all", async () => {
+    const { events, connections, socket, transport } = await sendWhilePaused()
+    await new Promise((resolve) => socket.end(resolve))
+    for (let turn = 0; turn < 20; turn += 1) await nextTurn()
+    transport.write(Buffer.from('response'), () => {})
+    expect(String((await once(socket, 'data'))[0])).toBe('response')
+    expect(connections.open).toBe(1)
+
+    transport.resumeReading()
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}closed`)
+  })
+
+  test('reaches the protocol before the failure of the socket, and stays charged', async () => {
+    const { events, tcp, reader } = await sendWhilePaused()
+
+    tcp.resetAndDestroy()
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}closed`)
+    expect(reader.heldBytes).toBeGreaterThanOrEqual(TEXT.length)
+  })
 })

@@ -3,14 +3,17 @@ import { writeSync, writevSync } from 'node:fs'
 import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Cause } from '@warren/kernel'
-import type { CloseRecorder, Transport } from '@warren/session'
+import type { CloseRecorder, SlowReader, Transport } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
+import { type HalfOpenSocket, SlowInput } from './slow-input.ts'
 import type { TlsRecords } from './tls/tls-records.ts'
 
 /** A socket passes all that it has buffered on in one step, so it gets only this much of a large message at a time. */
 const GATHERED_BYTES_MAX = 4_194_304
 /** Neither `max_connections` nor a memory share counts a connection whose close is held. A reported one counts as input. */
 const HELD_CLOSES_MAX = 128
+/** The blocks of `SlowInput` that equal one read from a socket. */
+const BLOCKS_PER_READ = 4
 
 /** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
 interface ClientSocket {
@@ -48,11 +51,17 @@ export class SocketTransport implements Transport {
   /** If set, it closes the socket in `destroy`. */
   reset: (() => void) | undefined = undefined
   tlsRecords: TlsRecords | undefined = undefined
+  /** Set by `allowSlowReading`. */
+  readSlowly: Transport['readSlowly'] = undefined
   readonly #socket: ClientSocket
   readonly #fence: Fence
   readonly #heldCloses: TransportDependencies['heldCloses']
   /** Paused by the broker. The fence pauses the socket independently. */
   #isPaused = false
+  #isReadingSlowly = false
+  /** From the first slow read until the protocol has all that input, and is not paused. */
+  #slowInput: SlowInput | undefined = undefined
+  #isDeliveryScheduled = false
   #heldChunkCount = 0
   #recorder: CloseRecorder | undefined = undefined
   #isLoggedIn = false
@@ -161,13 +170,36 @@ export class SocketTransport implements Transport {
 
   pauseReading(): void {
     this.#isPaused = true
-    this.#socket.pause()
+    if (!this.#isReadingSlowly) this.#socket.pause()
   }
 
   resumeReading(): void {
     this.#isPaused = false
     if (!this.#delaysClose) this.#releaseClose()
     this.#readAgain()
+  }
+
+  /** The listener must then offer each chunk to `keepsInput`. `deliver` gets the kept input later. */
+  allowSlowReading(socket: HalfOpenSocket, deliver: (chunk: Buffer, bytes: number) => void): void {
+    this.readSlowly = (reader: SlowReader, isReading: boolean): void => {
+      this.#isReadingSlowly = isReading
+      if (isReading) this.#slowInput ??= new SlowInput(socket, reader, deliver)
+      else this.#socket.pause()
+      this.#readAgain()
+    }
+  }
+
+  /** Hot path. Returns true if the chunk has to wait, and has been copied. */
+  keepsInput(chunk: Buffer, bytes: number): boolean {
+    const input = this.#slowInput
+    if (input === undefined || (input.isEmpty && !this.#isPaused)) return false
+    input.add(chunk, bytes)
+    return true
+  }
+
+  /** The socket has failed or closed, so the kept input cannot wait for the end of a pause. */
+  deliverKeptInput(): void {
+    this.#slowInput?.deliverAll()
   }
 
   get hasHeldInput(): boolean {
@@ -196,6 +228,7 @@ export class SocketTransport implements Transport {
    * keep losing messages to the closed socket.
    */
   socketClosed(error: Error | undefined, report: () => void): void {
+    if (!this.#isClosedByNode) this.deliverKeptInput()
     const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
     if (!this.#delaysClose || !mayWait) {
       report()
@@ -222,7 +255,35 @@ export class SocketTransport implements Transport {
   }
 
   #readAgain(): void {
-    if (!this.#isPaused && !this.hasHeldInput && !this.#socket.destroyed) this.#socket.resume()
+    if (this.hasHeldInput || this.#socket.destroyed) return
+    if (!this.#isPaused && this.#slowInput !== undefined) this.#deliverSoon()
+    if (this.#isReadingSlowly || (!this.#isPaused && this.#slowInput === undefined)) this.#socket.resume()
+  }
+
+  /** Like a socket's own input, the kept input never comes during a call from the protocol. */
+  #deliverSoon(): void {
+    if (this.#isDeliveryScheduled) return
+    this.#isDeliveryScheduled = true
+    setImmediate(() => {
+      this.#isDeliveryScheduled = false
+      this.#deliverOneRead()
+    })
+  }
+
+  #deliverOneRead(): void {
+    const input = this.#slowInput
+    for (let blocks = 0; input !== undefined && blocks < BLOCKS_PER_READ; blocks += 1) {
+      if (this.#isPaused || this.hasHeldInput || this.#socket.destroyed) return
+      if (input.isEmpty) {
+        // The connection has caught up, so it needs no slow read before the next round.
+        this.#isReadingSlowly = false
+        this.#slowInput = undefined
+        input.finish()
+        break
+      }
+      input.deliverNext()
+    }
+    this.#readAgain()
   }
 
   end(): void {

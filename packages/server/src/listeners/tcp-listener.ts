@@ -267,6 +267,7 @@ export class TcpListener {
     if (transport === undefined) return
     readBeforeFailure(socket, transport, this.#readBuffer, (bytes) => {
       const { fence, broker } = this.#dependencies
+      transport.deliverKeptInput()
       // A failed socket does not wait for the fence.
       if (!transport.isLoggedIn || fence.holdsInput || transport.hasHeldInput) return false
       client.connection?.receive(this.#readBuffer, bytes)
@@ -311,6 +312,7 @@ export class TcpListener {
       settled()
       if (this.spec.resets === true && tcp !== undefined) transport.reset = () => resetSocket(socket, tcp)
     })
+    transport.allowSlowReading(socket, (chunk, bytes) => this.#deliver(client, chunk, bytes))
     socket.on('close', () => transport.socketClosed(failure, () => client.connection?.transportClosed(failure)))
     this.#serve(client, transport, socket)
   }
@@ -387,7 +389,11 @@ export class TcpListener {
     socket.on('data', (chunk: Buffer) => this.#received(client, chunk, chunk.length))
   }
 
-  #received({ connection, transport }: Client, chunk: Buffer, bytes: number): void {
+  #received(client: Client, chunk: Buffer, bytes: number): void {
+    if (client.transport?.keepsInput(chunk, bytes) !== true) this.#deliver(client, chunk, bytes)
+  }
+
+  #deliver({ connection, transport }: Client, chunk: Buffer, bytes: number): void {
     const { fence } = this.#dependencies
     // FENCE-2: a chunk that was in flight must not overtake the connection's held input.
     if (!fence.holdsInput && transport?.hasHeldInput !== true) {

@@ -241,7 +241,7 @@ describe('input', () => {
   test('a connection that has waited may be silent for as long, and the next one gets its turn (GUARD-9)', () => {
     const { guard, first, second, third, account, closedAfter } = contend()
     account.take('input', 10 * MIB)
-    first.reading.hold()
+    first.reading.requestBegun()
     closedAfter(20_000)
     first.hold(0)
     guard.remove(first)
@@ -260,9 +260,9 @@ describe('input', () => {
 
   test('the time for which the broker itself does not read a connection is no stall', () => {
     const { first, closedAfter } = overrun()
-    first.reading.hold()
+    first.reading.requestBegun()
     closedAfter(10_000)
-    first.reading.release()
+    first.reading.requestEnded()
     expect([4_999, 1].map((ms) => closedAfter(ms).length)).toEqual([0, 1])
   })
 

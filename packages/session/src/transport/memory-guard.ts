@@ -85,7 +85,7 @@ interface GuardDependencies {
 
 /** Connections that take turns. */
 interface Line {
-  /** Those that are not read, in the order of their turns. */
+  /** Those that wait, in the order of their turns. */
   readonly waiting: Set<GuardedConnection>
   turn: { readonly connection: GuardedConnection; readonly bytes: number; sinceMs: number } | undefined
 }
@@ -109,7 +109,7 @@ export class MemoryGuard {
   readonly #proven = new WeakSet<GuardedConnection>()
   readonly #newLine: Line = { waiting: new Set(), turn: undefined }
   readonly #provenLine: Line = { waiting: new Set(), turn: undefined }
-  /** GUARD-8. These connections have left their lines, and are not read either. */
+  /** GUARD-8. These connections have left their lines, and wait too. */
   readonly #awaitingTransit = new Set<GuardedConnection>()
   readonly #transitWaiter = { gateOpened: (): void => this.#rejoinLines() }
   /** GUARD-11. By vhost, the size of the small messages that waited for their targets at the last check. */
@@ -183,7 +183,7 @@ export class MemoryGuard {
     const mustWait = connection.account.isFull('input') || isTransitFull(connection.account)
     if (!mustWait || waiting.has(connection) || this.#awaitingTransit.has(connection)) return
     waiting.add(connection)
-    connection.reading.hold()
+    connection.reading.setWaiting('memory', true)
   }
 
   #forget(connection: GuardedConnection): void {
@@ -192,7 +192,7 @@ export class MemoryGuard {
     this.#graceMs.delete(connection)
     if (line.turn?.connection === connection) line.turn = undefined
     const wasWaiting = line.waiting.delete(connection) || this.#awaitingTransit.delete(connection)
-    if (wasWaiting) connection.reading.release()
+    if (wasWaiting) connection.reading.setWaiting('memory', false)
   }
 
   #admit(): void {
@@ -216,7 +216,7 @@ export class MemoryGuard {
         line.turn = { connection, bytes: connection.account.bytesOf('input'), sinceMs: nowMs }
       line.waiting.delete(connection)
       this.#holders.set(connection, nowMs)
-      connection.reading.release()
+      connection.reading.setWaiting('memory', false)
     }
   }
 

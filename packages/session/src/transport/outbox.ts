@@ -17,6 +17,8 @@
  * OUTBOX-2 A direct write resumes no client, because it can happen in the middle of a frame. Output is therefore queued
  * if deliveries or other connections wait for its end.
  * OUTBOX-3 The direct writes of one step are limited, so that a huge message to a fast client does not stall the node.
+ * OUTBOX-4 A synchronous worker reads nothing until its own write has returned. So a full outbox stops only further
+ * messages, and still takes a limited amount of responses, however large the deliveries before them are.
  */
 
 import type { BodyHolder, Turn, TurnMember } from '@warren/broker'
@@ -35,10 +37,12 @@ import {
 } from './outbox-pool.ts'
 import type { Transport } from './transport.ts'
 
-/** While more than this is unsent, the client's requests wait. */
+/** While more than this is unsent, the outbox is full. */
 const FULL_BYTES = 67_108_864
 /** The same limit while the node's output is overdrawn. */
 const OVERDRAWN_FULL_BYTES = 2 * OUTBOX_BYTES_MAX
+/** OUTBOX-4. The confirms of 50,000 single publishes. */
+const RESPONSE_BYTES_MAX = OUTBOX_BYTES_MAX
 /** More than the socket buffers of both ends hold, so a client that has taken this much is known to read. */
 const PROVEN_BYTES = 16_777_216
 /** A client that has read nothing for this long works between its reads, and must show again that it keeps up. */
@@ -72,7 +76,7 @@ export interface Backpressure {
   hasCapacity(next?: SizeEstimate, isIdle?: boolean): boolean
   /** As in `ConsumerSink`, except that 0 is followed by `outputDrained`. */
   windowBytes?(nextBytes: number, isIdle: boolean): number
-  /** Whether so much is unsent that even responses have to wait. */
+  /** Whether so much is unsent that even the messages that need no credit cannot be sent: fetched ones, and replies. */
   isFull(): boolean
   /** For deliveries that wait on this node for `hasCapacity`. */
   readonly bodies?: BodyHolder
@@ -105,6 +109,8 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
   /** Pays for the buffers that the outbox has taken from the pool. */
   #lease: Lease
   #wasCongested = false
+  /** OUTBOX-4. The unsent output when `mayRespond` first found the outbox full, or 0. */
+  #fullAtBytes = 0
   #isClosed = false
   #takesDeliveries = true
   #lastBytes = 0
@@ -196,6 +202,17 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
     }
     this.#wasCongested = true
     return true
+  }
+
+  /** Hot path. OUTBOX-4. Whether input that needs a response may be processed. If not, `drained` follows. */
+  mayRespond(): boolean {
+    if (!this.isFull()) {
+      this.#fullAtBytes = 0
+      return true
+    }
+    const bytes = this.inFlightBytes + this.offset
+    this.#fullAtBytes ||= bytes
+    return bytes <= this.#fullAtBytes + RESPONSE_BYTES_MAX
   }
 
   stalledMs(nowMs: number): number {
@@ -370,6 +387,7 @@ export class Outbox implements Backpressure, TurnMember, OutputWaiter {
 
   #written(bytes: number, pooled: Buffer): void {
     this.inFlightBytes -= bytes
+    if (this.inFlightBytes <= OUTBOX_BYTES_MAX) this.#fullAtBytes = 0 // Deliveries can fill the outbox again.
     this.#pool.giveBack(pooled, this.#lease)
     if (this.#pool.exceeding === this) this.#pool.passExcess()
     if (this.#wasCongested && this.inFlightBytes <= OUTBOX_BYTES_MAX / 2) {

@@ -8,6 +8,12 @@ export interface CloseRecorder {
   recordClose(cause: Cause, detail?: string): void
 }
 
+/** Accounts for the input that a transport reads during a pause. `heldBytes` is the memory that this input now takes. */
+export interface SlowReader {
+  slowInputAdded(bytes: number, heldBytes: number): void
+  slowInputRemoved(heldBytes: number): void
+}
+
 /** What the node needs of any client's connection, including one that carries no bytes. */
 export interface ClientTransport {
   readonly facts: TransportFacts
@@ -23,9 +29,14 @@ export interface ClientTransport {
   readonly pendingInputBytes?: number
   /** Called when the client has opened a session and no longer counts as unauthenticated. */
   readonly loggedIn?: () => void
-  /** No input follows until `resumeReading`, except for chunks that are already under way. */
+  /** No input follows until `resumeReading`, except for chunks that are already under way. Only `Reading` calls it. */
   pauseReading(): void
   resumeReading(): void
+  /**
+   * While `isReading`, the transport reads its socket despite a pause. It keeps that input until the pause ends, or passes
+   * it on before it reports a failure of the socket. Only TCP and TLS implement it.
+   */
+  readonly readSlowly?: ((reader: SlowReader, isReading: boolean) => void) | undefined
   /** Implemented by a transport that can end the connection on its own. */
   recordClosesIn?(recorder: CloseRecorder): void
   /** Closes at once and discards queued output. Protocols call `ClientConnection.destroy`. */

@@ -2,7 +2,7 @@
  * One client's connection: handshake, commands and close. `receive` never throws because of a client's input.
  *
  * Frames are processed in order. While a request waits for the cluster, during a resource alarm, and while the client has
- * too many unconfirmed messages or does not read its responses, the socket is not read and earlier input waits. Frames
+ * too many unconfirmed messages or does not read its responses, its input waits. Frames
  * that preceded the end of the transport are still processed (FINISH-1 to FINISH-3).
  */
 import { readU16 } from '@warren/codec'
@@ -225,15 +225,15 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
     this.#leaveIfFinished()
   }
 
-  /** Stops both reading and processing until `resume`. */
-  pause(): void {
-    this.client.reading.hold()
-    this.holdInput()
-  }
-
-  resume(): void {
-    this.client.reading.release()
-    this.resumeInput()
+  pause(): () => void {
+    let resume = (): void => {}
+    this.client.wait<void>(
+      (ended) => {
+        resume = ended
+      },
+      () => {},
+    )
+    return resume
   }
 
   /** The protocol has no notification for a resource alarm. */
@@ -283,16 +283,16 @@ class Connection implements ProtocolConnection, DrivenSink, FrameSink, Handshake
   }
 
   #waitsForOutput(): boolean {
-    if (!this.output.isFull()) return false
+    if (!this.#driver.pauseForResponses()) return false
     this.#awaitsOutput = true
-    this.pause()
+    this.holdInput()
     return true
   }
 
   #endOutputWait(): void {
     if (!this.#awaitsOutput) return
     this.#awaitsOutput = false
-    this.resume()
+    this.resumeInput()
   }
 
   #leaveIfFinished(): void {

@@ -1,40 +1,52 @@
 import { InvariantError } from '@warren/kernel'
+import { Broker } from '@warren/session'
 import { publishFrame, sized, streamFrame, u8, u16, u32 } from '@warren/testkit/streams'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { entries, MemoryClient, withStream } from '../../test-support/stream-cluster.ts'
 import { Code } from '../wire/commands.ts'
 
 /** The client's socket takes nothing, and a chunk of this size waits for it. */
 async function withUnsentChunk(bytes) {
+  const createOutbox = vi.spyOn(Broker.prototype, 'createOutbox')
   const { cluster, client } = await withStream()
+  const output = createOutbox.mock.results.at(-1).value
+  createOutbox.mockRestore()
   await client.publish(0, [[1, sized(Buffer.alloc(bytes))]])
   await client.publish(0, entries(2))
   await client.subscribe(0, 's', 'first', 0)
   client.transport.isStuck = true
   client.send('credit', u8(0), u16(5))
   await client.drain()
-  return { cluster, client }
+  return { cluster, client, output }
 }
 
 test.each([
   ['a request', streamFrame('deletePublisher', [u32(1), u8(0)]), 'deletePublisher'],
   ['a Publish frame', publishFrame(0, entries(3)), 'confirm'],
-])('%s waits while the output is full, and deliveries continue after it has drained', async (_, frame, answer) => {
-  const { cluster, client } = await withUnsentChunk(2_200_000)
-  cluster.node().broker.memory.setLimit('output', 0)
+])(
+  '%s waits only behind too many unread responses, and deliveries continue after it has drained',
+  async (_, frame, answer) => {
+    const { cluster, client, output } = await withUnsentChunk(2_200_000)
+    cluster.node().broker.memory.setLimit('output', 0)
 
-  client.write(frame)
-  await client.drain()
-  expect(client.transport.isPaused).toBe(true)
+    client.write(publishFrame(0, entries(9)))
+    await client.drain()
+    expect(client.transport.isPaused, 'behind a large delivery').toBe(false)
 
-  cluster.node().broker.memory.setLimit('output', 100_000_000)
-  client.transport.isStuck = false
-  client.transport.unstick()
-  await client.next(answer)
-  expect((await client.messages(0, 2))[1]).toBe('1:m2')
-  expect(client.transport.isPaused).toBe(false)
-})
+    output.append(Buffer.concat(Array(140_000).fill(streamFrame('heartbeat', []))))
+    client.write(frame)
+    await client.drain()
+    expect(client.transport.isPaused, 'behind more than 1 MiB of other frames').toBe(true)
+
+    cluster.node().broker.memory.setLimit('output', 100_000_000)
+    client.transport.isStuck = false
+    client.transport.unstick()
+    await client.next(answer)
+    expect((await client.messages(0, 2))[1]).toBe('1:m2')
+    expect(client.transport.isPaused).toBe(false)
+  },
+)
 
 test('an alarm blocks a connection only once a Publish frame has begun', async () => {
   const { cluster, client } = await withStream()

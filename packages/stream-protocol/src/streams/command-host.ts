@@ -14,9 +14,8 @@ export interface CommandHost {
   readonly output: Outbox
   readonly frames: FrameWriter
   readonly responder: Responder
-  /** No frame is read or processed until each `pause` has been followed by `resume`. */
-  pause(): void
-  resume(): void
+  /** No frame is processed until the returned function is called. */
+  pause(): () => void
   /** Sends Close and ends the connection. */
   fail(code: number, reason: string, cause: Cause): void
 }

@@ -15,7 +15,7 @@ function start() {
     responder: { code() {}, count() {} },
     output: { buffer: Buffer.alloc(1_000), offset: 0, reserve() {}, advance() {} },
     broker: { services: { timers: { soon: (run) => run() } } },
-    pause() {},
+    pause: () => host.resume,
     resume: vi.fn(),
   }
   const stream = { admit: () => true, check() {}, append: vi.fn(), endBatch() {}, close() {} }

@@ -34,7 +34,8 @@ export class Publishers {
   /** Why the broker ended a publisher whose id has not been declared again. */
   readonly #endCodes = new Map<number, number>()
   #unconfirmed = 0
-  #isPaused = false
+  /** Set while the connection waits for confirms. */
+  #resume: (() => void) | undefined = undefined
 
   constructor(host: CommandHost, streams: StreamRequests, endStream: EndStream) {
     this.#host = host
@@ -135,10 +136,7 @@ export class Publishers {
     const ringBytes = ids.size * RING_BYTES_PER_HALF
     if (ringBytes > publisher.lease.bytes) publisher.lease.resizeAdmitted(ringBytes)
     this.#unconfirmed += items.count
-    if (!this.#isPaused && this.#unconfirmed >= this.#host.config.initialCredits) {
-      this.#isPaused = true
-      this.#host.pause()
-    }
+    if (this.#unconfirmed >= this.#host.config.initialCredits) this.#resume ??= this.#host.pause()
     handle.endBatch()
   }
 
@@ -151,10 +149,11 @@ export class Publishers {
 
   #settled(entries: number): void {
     this.#unconfirmed -= entries
-    if (!this.#isPaused || this.#unconfirmed > this.#host.config.initialCredits * RESUME_SHARE) return
-    this.#isPaused = false
+    const resume = this.#resume
+    if (resume === undefined || this.#unconfirmed > this.#host.config.initialCredits * RESUME_SHARE) return
+    this.#resume = undefined
     // Waiting frames must not be appended while the stream is still reporting outcomes.
-    this.#host.broker.services.timers.soon(() => this.#host.resume())
+    this.#host.broker.services.timers.soon(resume)
   }
 
   /** Hot path. Sends PublishConfirm or PublishError for the oldest `count` ids. */

@@ -34,7 +34,8 @@ export class StreamCommands implements ChannelSink {
   readonly #subscriptions: Subscriptions
   /** The streams whose MetadataUpdate waits for the response to a deletion. */
   readonly #endedStreams: string[] = []
-  #isWaiting = false
+  /** Set while the connection waits for a request. */
+  #resume: (() => void) | undefined = undefined
 
   constructor(host: CommandHost, createChannel: CreateChannel) {
     const endStream = (stream: string, code: number): void => this.#endStream(stream, code)
@@ -85,10 +86,11 @@ export class StreamCommands implements ChannelSink {
   }
 
   ready(): void {
-    if (!this.#isWaiting) return
-    this.#isWaiting = false
+    const resume = this.#resume
+    if (resume === undefined) return
+    this.#resume = undefined
     this.#sendMetadataUpdates()
-    this.#host.resume()
+    resume()
   }
 
   refused(error: SessionError): void {
@@ -113,9 +115,7 @@ export class StreamCommands implements ChannelSink {
   returned(): void {}
 
   #waitIfBusy(): void {
-    if (!this.#channel.isBusy) return
-    this.#isWaiting = true
-    this.#host.pause()
+    if (this.#channel.isBusy) this.#resume ??= this.#host.pause()
   }
 
   /** The requests of publishers and consumers. Returns false for any other. */

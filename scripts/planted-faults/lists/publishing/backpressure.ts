@@ -5,6 +5,8 @@ const AREA = 'backpressure'
 const QUEUES = 'packages/broker/src/queues'
 const TEST = 'packages/amqp/src/channel/publishing/backpressure.test.ts'
 const NODE = 'packages/session/src/node'
+const TRANSPORT = 'packages/session/src/transport'
+const LISTENERS = 'packages/server/src/listeners'
 const REPLIES_TEST = `${NODE}/replies/large-replies.test.ts`
 
 export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
@@ -45,6 +47,17 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'small-messages-starve-large-ones': ['    this.#measureSmallTransit()\n', '', 'GUARD-11'],
     'stalled-sender-keeps-its-turn': ['(waitsForNode || isSilentInFreeShare)', 'waitsForNode', 'GUARD-11'],
     'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
+  }),
+  ...faultsIn(AREA, `${TRANSPORT}/reading.ts`, `${TRANSPORT}/reading.test.ts`, {
+    'slow-reading-has-no-limit': ['this.waitingBytes < WAITING_BYTES_MAX && ', '', 'READ-3'],
+    'each-socket-reads-past-the-share': ['step.shareFilled()', 'this.#endStep()', 'READ-3'],
+  }),
+  ...faultsIn(AREA, `${TRANSPORT}/outbox.ts`, 'packages/amqp/src/channel/channel.test.ts', {
+    'deliveries-block-publishes': ['bytes <= this.#fullAtBytes + RESPONSE_BYTES_MAX', 'false', 'OUTBOX-4'],
+    'responses-have-no-limit': ['this.#fullAtBytes ||= bytes', 'this.#fullAtBytes = bytes', 'READ-4'],
+  }),
+  ...faultsIn(AREA, `${LISTENERS}/socket-transport.ts`, `${LISTENERS}/held-input.test.ts`, {
+    'failure-drops-slow-input': ['    if (!this.#isClosedByNode) this.deliverKeptInput()\n', '', 'READ-3'],
   }),
   ...faultsIn(AREA, `${NODE}/direct-replies.ts`, REPLIES_TEST, {
     'small-reply-overtakes': ['isLarge || this.#large.hasWaiting(node, name)', 'isLarge', 'REPLY-1'],
