@@ -69,7 +69,7 @@ test('a node that was frozen keeps its transient queues and its clients, and ans
   const channel = await connection.createChannel()
   for (const queue of ['kept', 'replaced']) {
     // The owner of an exclusive queue that is replaced would be closed (ABSENCE-6).
-    await channel.assertQueue(queue, { durable: false, exclusive: queue === 'kept' })
+    await channel.assertQueue(queue, { durable: false, exclusive: queue === 'kept', autoDelete: true })
     channel.sendToQueue(queue, Buffer.from('transient'))
     await channel.checkQueue(queue)
   }
@@ -78,7 +78,7 @@ test('a node that was frozen keeps its transient queues and its clients, and ans
   const answer = channel.checkQueue('replaced')
   await until('it is declared down', async () => !(await clusterStatus(one)).running.includes(TWO))
   const other = await connect(one)
-  await (await other.createChannel()).assertQueue('replaced', { durable: false })
+  await (await other.createChannel()).assertQueue('replaced', { durable: false, autoDelete: true })
   await other.close()
   two.signal('SIGCONT')
   expect(await answer).toMatchObject({ messageCount: 0 })

@@ -158,7 +158,7 @@ function declareQueue(state: MetadataState, command: DeclareQueue): Growth {
   // The broker declares an internal queue for a definition that was admitted, and needs it to keep messages safe.
   if (roleOf(name).isInternal) return undefined
   const before = state.queue(vhost, name)
-  if (before !== undefined && !isReplaceable(before)) return undefined
+  if (before !== undefined && !isReplaceable(before, state.featureFlags)) return undefined
 
   const queue = { name, arguments: command.arguments, former, declaredBy: user }
   return growth(vhost, replacementBytes(queueBytes, before, queue), `declare queue '${name}'`)

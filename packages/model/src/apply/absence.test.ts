@@ -18,14 +18,16 @@ import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { possibleSplitRecord, possibleSplits } from '../possible-splits.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { Command } from '../schema/command.ts'
+import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const ofPeriod = (kind: string, node: NodeId, returns: number) => ({ kind, node, incarnation: 1, returns }) as Command
 const unreachable = (node: NodeId, returns = 0) => ofPeriod('nodeUnreachable', node, returns)
 const returned = (node: NodeId, returns = 0) => ofPeriod('nodeReturned', node, returns)
 
 /** The node `hare` leads one queue of each kind. */
-function cluster(): Replica {
-  const replica = currentCluster([hare, mole, vole])
+function cluster(featureFlags = FEATURE_FLAG_NAMES): Replica {
+  const replica = currentCluster([hare, mole, vole], featureFlags)
+  replica.do(declareQueue('auto-delete', { durable: false, autoDelete: true }))
   replica.do(declareQueue('durable'))
   replica.do(declareQueue('transient', { durable: false }))
   replica.do(declareQueue('exclusive', { exclusive: true }))
@@ -69,10 +71,14 @@ test.each<[string, Command, string]>([
   expect(states(replica)).toEqual([durable, 'deleted', 'deleted'])
 })
 
-test.each(['transient', 'exclusive'])(
+test.each([
+  ['exclusive', FEATURE_FLAG_NAMES],
+  ['auto-delete', FEATURE_FLAG_NAMES],
+  ['transient', REQUIRED_FLAG_NAMES],
+])(
   'a declaration replaces the %s queue of an unreachable node (ABSENCE-4)',
-  (name) => {
-    const replica = cluster()
+  (name, featureFlags) => {
+    const replica = cluster(featureFlags)
     const before = replica.queue(name)?.uid
     replica.do(unreachable(hare))
     expect(replica.do(declareQueue(name, { leader: mole, connection: 'other' }))).toMatchObject({ changed: true })
@@ -85,17 +91,17 @@ test.each(['transient', 'exclusive'])(
 test('a replaced queue loses its bindings, but its auto-delete exchange stays for the new one', () => {
   const replica = cluster()
   replica.do(declareExchange('events', { autoDelete: true }))
-  replica.bind('events', toQueue('transient'), 'old')
+  replica.bind('events', toQueue('auto-delete'), 'old')
   replica.do(unreachable(hare))
-  replica.do(declareQueue('transient', { durable: false, leader: mole }))
-  replica.bind('events', toQueue('transient'), 'new')
+  replica.do(declareQueue('auto-delete', { durable: false, autoDelete: true, leader: mole }))
+  replica.bind('events', toQueue('auto-delete'), 'new')
   expect(replica.bindings()).toEqual([expect.stringContaining('new')])
 })
 
-test('a declaration does not replace a durable queue', () => {
+test.each(['durable', 'transient'])('a declaration does not replace a %s queue (ABSENCE-4)', (name) => {
   const replica = cluster()
   replica.do(unreachable(hare))
-  expect(replica.refuse(declareQueue('durable', { leader: mole }))).toMatchObject({ kind: 'homeNodeDown' })
+  expect(replica.refuse(declareQueue(name, { durable: name === 'durable', leader: mole }))).toMatchObject({ kind: 'homeNodeDown' })
 })
 
 test('a command about an earlier absence has no effect (ABSENCE-5)', () => {

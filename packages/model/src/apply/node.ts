@@ -18,7 +18,7 @@
  * ABSENCE-2 `nodeReturned` has the effects of `nodeUp`, in the same incarnation. Each queue that still names the node as
  * its leader starts a new epoch. The node is a mirror outside the sync set of the queues that have moved.
  * ABSENCE-3 `nodeDown`, a new incarnation and the member's removal delete the transient queues that have waited.
- * ABSENCE-4 A declaration replaces a transient queue that waits (apply/queue.ts).
+ * ABSENCE-4 A declaration replaces an exclusive or auto-delete queue that waits, and no other (apply/queue.ts).
  * ABSENCE-5 These commands name the member's count of returns, so that none of them takes effect after a later return.
  *
  * Transient exchanges exist in every node's memory, so they vanish when the whole cluster has been down, like

@@ -112,7 +112,7 @@ describe('the limit max-queues', () => {
   })
 
   test('allows replacing a queue of an unreachable node (ABSENCE-4)', () => {
-    const replica = clusterAfter([limitOf(1), declareQueue('q', { durable: false }), nodeUnreachable(hare)])
+    const replica = clusterAfter([limitOf(1), declareQueue('q', { exclusive: true }), nodeUnreachable(hare)])
 
     const replacement = replica.declareQueue('q', { leader: mole })
 

@@ -49,7 +49,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
     return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   }
   const existing = topology.queue(name)?.record
-  if (existing !== undefined && !isReplaceable(existing)) {
+  if (existing !== undefined && !isReplaceable(existing, state.featureFlags)) {
     const error = findRefusal(state, existing, command)
     return error === undefined ? keep({ kind: 'queueDeclared', changed: false, queue: existing }) : refuse(error)
   }

@@ -7,6 +7,7 @@ import type { Epoch, NodeId } from '@warren/kernel'
 import { mayMemberReturn } from '../recovery/member-state.ts'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SiteChange } from '../schema/sites/site.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { afterRangesOf } from './index-ranges.ts'
 
 /** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
@@ -46,9 +47,10 @@ export function awaitsReturn(
   return [queue.leader, ...queue.syncSet].some((node) => node === returning || mayMemberReturn(members.member(node)))
 }
 
-/** True for a transient queue that waits for an unreachable node. A client may replace or delete it (ABSENCE-4). */
-export function isReplaceable({ durable, state }: QueueRecord): boolean {
-  return !durable && state === 'down'
+/** ABSENCE-4. True for a queue that waits for an unreachable node, and would end with its clients anyway. */
+export function isReplaceable(queue: QueueRecord, featureFlags: ReadonlySet<string>): boolean {
+  if (queue.durable || queue.state !== 'down') return false
+  return queue.exclusiveOwner !== undefined || queue.autoDelete || !hasCapability(featureFlags, 'keepsStalledQueues')
 }
 
 /**

@@ -119,7 +119,7 @@ test('a rename needs memory unless the queue forgets its former name', () => {
 })
 
 test('replacing a queue of an unreachable node with a larger one needs memory (ABSENCE-4)', () => {
-  const { metadata } = clusterAfter([declareQueue('q', { durable: false }), nodeUnreachable(hare)])
+  const { metadata } = clusterAfter([declareQueue('q', { durable: false, autoDelete: true }), nodeUnreachable(hare)])
 
   expect(metadata.growthOf(queueWith('q', { a: 1 }))?.bytes).toBeGreaterThan(0)
 })

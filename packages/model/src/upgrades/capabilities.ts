@@ -17,6 +17,10 @@ const CAPABILITIES = {
     without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",
   },
   equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
+  keepsStalledQueues: {
+    flag: WARREN_0_8,
+    without: 'A declaration replaces any transient queue of an unreachable node with an empty one.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

@@ -1,17 +1,17 @@
 /** Opens the queue that a grant names. Each function throws a `Refusal`. */
 import type { QueueError, QueueHandle } from '@warren/broker'
 import { assertNever, type QueueName, type VhostName } from '@warren/kernel'
-import { entityText, isReplaceable, type Metadata, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import { awaitsReturn, entityText, isReplaceable, type Metadata, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from './channel-scope.ts'
 import type { QueueGrant } from './grants.ts'
 
 export type InspectedQueue = Pick<QueueHandle, 'record' | 'declared'>
 
-/** For clients, a transient queue of an unreachable node does not exist, so that they declare it again (ABSENCE-4). */
+/** For clients, a queue that they may replace does not exist, so that they declare it again (ABSENCE-4). */
 export function declaredQueue(metadata: Metadata, vhost: VhostName, name: string): QueueRecord | undefined {
   const record = metadata.queue(vhost, name as QueueName) // Only looked up.
-  return record === undefined || isReplaceable(record) ? undefined : record
+  return record === undefined || isReplaceable(record, metadata.featureFlags) ? undefined : record
 }
 
 /** Whether another queue has taken the name of this transient one (ABSENCE-4). */
@@ -25,12 +25,22 @@ export function openQueue(scope: ChannelScope, { name }: QueueGrant<'read' | 'wr
   return existingQueue(scope, name)
 }
 
-/** Like `openQueue`, but returns undefined for a queue that does not exist. */
+/** Like `openQueue`, but returns undefined for a queue that does not exist, or that is transient and down. */
 export function queueToDelete(
   scope: ChannelScope,
   { name }: QueueGrant<'configure'>,
 ): Pick<QueueHandle, 'record' | 'delete'> | undefined {
-  return lookUpQueue(scope, name)
+  const record = declaredQueue(scope.broker.metadata.current, scope.host.vhost, name)
+  return record?.durable === false && record.state === 'down' ? undefined : lookUpQueue(scope, name)
+}
+
+/** Whether the queue is transient, and will either return with its unreachable node or be deleted (ABSENCE-3). */
+export function isStalledQueue({ broker, host }: ChannelScope, name: string): boolean {
+  const { current: metadata } = broker.metadata
+  const record = declaredQueue(metadata, host.vhost, name)
+  if (record?.durable !== false || record.state !== 'down') return false
+  // The command that deletes the queues of a node that is gone may take several turns.
+  return awaitsReturn(metadata, record) || metadata.unfinished !== undefined
 }
 
 /** A passive declaration needs no permission, as in RabbitMQ. */

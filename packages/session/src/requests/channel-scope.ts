@@ -10,6 +10,7 @@
  * again.
  * REQUEST-4 A request or publish that finds its connection's share of the turn used up makes the channel busy, and runs
  * when the scheduler gives the connection a turn. So no protocol needs code of its own to share the node's thread.
+ * REQUEST-5 A declaration that finds its transient queue down waits until the queue has returned or has been deleted.
  */
 
 import { type Principal, SETTLE_ROUNDS_MAX } from '@warren/auth'
@@ -140,6 +141,7 @@ export class ChannelScope {
   /** False once the metadata has been refreshed for the current request. */
   #mayBeStale = false
   #leaderDeadlineMs: number | undefined = undefined
+  #isWaitNeeded: (() => boolean) | undefined = undefined
   #settleRounds = 0
   #generatedName: string | undefined = undefined
   /** Defined while `awaitTurn` waits at a gate, which would keep the message of a closed channel in memory. */
@@ -216,8 +218,14 @@ export class ChannelScope {
     this.#run = run
     this.#mayBeStale = true
     this.#leaderDeadlineMs = undefined
+    this.#isWaitNeeded = undefined
     this.#settleRounds = 0
     this.#generatedName = undefined
+  }
+
+  /** REQUEST-5. If the current request finds its queue down, it runs again once `isWaitNeeded` is false. */
+  waitWhile(isWaitNeeded: () => boolean): void {
+    this.#isWaitNeeded = isWaitNeeded
   }
 
   /**
@@ -262,7 +270,9 @@ export class ChannelScope {
     const run = this.#run
     const { permissions } = this.host.principal
     const maySettle = permissions?.isUnsettled === true && this.#settleRounds < SETTLE_ROUNDS_MAX
-    if (error.kind === 'leaderDown' && error.queue.state !== 'down') {
+    if (run !== undefined && ABSENCES.has(error.kind) && this.#isWaitNeeded?.() === true) {
+      this.#awaitQueue(run, error)
+    } else if (error.kind === 'leaderDown' && error.queue.state !== 'down') {
       this.#awaitLeader(error)
     } else if (run !== undefined && DENIALS.has(error.kind) && maySettle) {
       this.#settleRounds += 1
@@ -344,6 +354,23 @@ export class ChannelScope {
     this.isBusy = false
     this.#run = undefined
     this.sink.refused(error)
+  }
+
+  /** REQUEST-5. Without a quorum no node returns or is declared down, so the wait then ends as in REQUEST-2. */
+  #awaitQueue(run: () => void, error: SessionError): void {
+    const { clock, metadata, timers } = this.broker
+    const nowMs = clock.nowMs()
+    this.#leaderDeadlineMs = metadata.servesAlone ? (this.#leaderDeadlineMs ?? nowMs + LEADER_WAIT_MS) : undefined
+    if (nowMs >= (this.#leaderDeadlineMs ?? Number.POSITIVE_INFINITY)) {
+      this.#refuse(error)
+      return
+    }
+
+    this.#mayBeStale = true
+    this.begin()
+    timers.after(LEADER_RETRY_MS, () =>
+      this.finish(() => (this.#isWaitNeeded?.() === true ? this.#awaitQueue(run, error) : run())),
+    )
   }
 
   /** Retries the request while the leader is unreachable (REQUEST-2). */

@@ -21,6 +21,7 @@ import {
   type InspectedQueue,
   inspectQueue,
   isReplaced,
+  isStalledQueue,
   openQueue,
   queueRefusal,
   queueToDelete,
@@ -111,6 +112,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     leader: placeQueue(broker, { exclusive, arguments: typed }, vhost, name),
     mirrors: [],
   }
+  scope.waitWhile(() => isStalledQueue(scope, name))
   scope.change(
     () => {
       const granted = host.grants.authorizeCommand(relaxDeclaration(scope, command))

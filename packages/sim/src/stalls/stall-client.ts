@@ -60,10 +60,18 @@ export class StallClient {
   }
 
   /** Returns the number of ready messages, or undefined if the broker refuses. */
-  async declare(spec: StallQueue, passive = false): Promise<number | undefined> {
+  declare(spec: StallQueue, passive = false): Promise<number | undefined> {
+    return this.beginDeclare(spec, passive)()
+  }
+
+  /** As `declare`, but only the returned function waits for the response. */
+  beginDeclare(spec: StallQueue, passive = false): () => Promise<number | undefined> {
     const defaults = { exclusive: false, autoDelete: false, noWait: false, arguments: EMPTY_TABLE }
-    const answer = await this.#ask({ kind: 'queue.declare', ...defaults, ...spec, passive })
-    return answer?.kind === 'queue.declare-ok' ? answer.messageCount : undefined
+    this.#client.send(CHANNEL, { kind: 'queue.declare', ...defaults, ...spec, passive })
+    return async () => {
+      const answer = await this.#answer()
+      return answer?.kind === 'queue.declare-ok' ? answer.messageCount : undefined
+    }
   }
 
   /** Returns whether the transient message was confirmed. */

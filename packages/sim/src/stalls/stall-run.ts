@@ -7,14 +7,14 @@
  * the client that owns the exclusive queue is still connected.
  * SIM-STALL-2 The quorum queue fails over before the second timeout. Its consumer on the stalled node is then closed, and
  * receives nothing after the stall.
- * SIM-STALL-3 A client of another node that declares a transient queue again gets an empty queue before the second
- * timeout. That queue stays when the stalled node returns.
+ * SIM-STALL-3 A client of another node that declares an auto-delete queue again gets an empty queue before the second
+ * timeout. That queue stays when the stalled node returns. The declaration of another transient queue finds its messages.
  * SIM-STALL-4 After both timeouts the transient queues are deleted, also if the Raft leader changes meanwhile.
  */
 import type { PartitionHandling } from '@warren/cluster'
 import { plainToTable } from '@warren/codec'
 import { present, type QueueName, type VhostName } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { hasCapability, type QueueRecord } from '@warren/model'
 import { type NodeSettings, unreachableTimeoutMs } from '../cluster/node-options.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -37,7 +37,7 @@ interface Round {
   readonly owner: StallClient
   readonly consumer: StallClient
   readonly work: WorkQueues
-  /** The unreplicated queues, of which the first is durable. */
+  /** The unreplicated queues, of which the first is durable and the second is only transient. */
   readonly queues: readonly StallQueue[]
   readonly contested: StallQueue
   readonly replicated: StallQueue
@@ -83,7 +83,7 @@ export class StallRun {
       { queue: `transient-${number}`, durable: false },
       { queue: `exclusive-${number}`, durable: false, exclusive: true },
     ]
-    const contested = { queue: `contested-${number}`, durable: false }
+    const contested = { queue: `contested-${number}`, durable: false, autoDelete: true }
     const replicated = {
       queue: `quorum-${number}`,
       durable: true,
@@ -115,9 +115,10 @@ export class StallRun {
 
     world.note('stop', victim.id, stall)
     victim.process.stop()
+    let checkDeclaration: (() => Promise<void>) | undefined
     if (stall === 'brief') await cluster.pass(world.between(1, 3 * heartbeatMs))
     else if (stall === 'timed') await cluster.pass(world.between(3 * heartbeatMs, keptMsMax - heartbeatMs))
-    else if (stall === 'absence') await this.#takeOver(round)
+    else if (stall === 'absence') checkDeclaration = await this.#takeOver(round)
     else await this.#awaitDeletion(round)
 
     const hasMoved = this.#record(round.other, round.replicated)?.leader !== victim.id
@@ -125,6 +126,7 @@ export class StallRun {
     victim.process.resume()
     await cluster.pass(VERDICT_MS_MAX / 10)
     await cluster.settle('the node has returned')
+    await checkDeclaration?.()
 
     if (hasMoved && (consumer.isConnected || consumer.deliveries !== MESSAGES))
       world.fail(`SIM-STALL-2: the consumer of ${round.replicated.queue} has continued on its former leader`)
@@ -138,8 +140,11 @@ export class StallRun {
     consumer.close()
   }
 
-  /** The quorum queue fails over before the second timeout, and a transient queue can be declared again. */
-  async #takeOver(round: Round): Promise<void> {
+  /**
+   * The quorum queue fails over before the second timeout, and an auto-delete queue can be declared again. Returns the check
+   * of a declaration that waits for the node.
+   */
+  async #takeOver(round: Round): Promise<(() => Promise<void>) | undefined> {
     const { victim, other, contested, replicated } = round
     const hasMoved = (): boolean => this.#record(other, replicated)?.leader !== victim.id
     await this.#cluster.until('SIM-STALL-2: the quorum queue has a new leader', VERDICT_MS_MAX, hasMoved)
@@ -148,7 +153,20 @@ export class StallRun {
     const count = await client.declare(contested)
     if (count !== 0 || !(await client.publish(contested.queue)))
       this.#world.fail(`SIM-STALL-3: ${contested.queue} was not replaced: ${client.closedWith}`)
-    client.close()
+    if (!hasCapability(present(other.metadata).featureFlags, 'keepsStalledQueues')) {
+      client.close()
+      return undefined
+    }
+
+    const transient = present(round.queues[1])
+    const declared = client.beginDeclare(transient)
+    await this.#cluster.pass(this.#world.between(1, 1000))
+    return async () => {
+      const found = await declared()
+      if (found !== MESSAGES)
+        this.#world.fail(`SIM-STALL-3: ${transient.queue} was declared with ${found} messages (${client.closedWith})`)
+      client.close()
+    }
   }
 
   /** After both timeouts, the transient queues must be deleted. */

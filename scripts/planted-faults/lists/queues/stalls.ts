@@ -9,6 +9,12 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'cancels-a-suspended-consumer': ["servesAlone ? 'retry' : 'awaitReturn'", "'cancel'", 'RESUME-1'],
     'resumes-on-stale-metadata': ['!isCurrent && !servesAlone', 'false', 'RESUME-2'],
   }),
+  ...faultsIn('stalls', 'packages/model/src/history/node-life.ts', 'test/sim/stalls.test.ts', {
+    'replaces-any-transient-queue': ["!hasCapability(featureFlags, 'keepsStalledQueues')", 'true', 'ABSENCE-4'],
+  }),
+  ...faultsIn('stalls', 'packages/session/src/topology/queues.ts', CONSUMING, {
+    'refuses-to-declare-a-stalled-queue': ['isStalledQueue(scope, name)', 'false', 'REQUEST-5'],
+  }),
   ...faultsIn('stalls', 'packages/session/src/consuming/consumers.ts', CONSUMING, {
     'resumes-without-a-grant': ['host.grants.renew(consumer)', '[]', 'RESUME-2'],
   }),

@@ -76,8 +76,8 @@ describe('a suspended consumer', () => {
     expect(hasQueue()).toBe(false)
   })
 
-  test.each(['a', 'c'])('on node %s loses its connection if its transient queue is replaced', async (node) => {
-    const { cluster, consumer, client, stall } = await openStalling({ durable: false })
+  test.each(['a', 'c'])('on node %s loses its connection if its auto-delete queue is replaced', async (node) => {
+    const { cluster, consumer, client, stall } = await openStalling({ durable: false, autoDelete: true })
     const worker = await consumer(node)
 
     await stall('c')
@@ -270,5 +270,64 @@ describe('a consumer that has left during a stall (SUSPENDED-4)', () => {
     await (await client('b')).call(1, { ...DELETE, ifUnused: true })
 
     expect(hasQueue()).toBe(false)
+  })
+})
+
+describe('a transient queue of an unreachable node (ABSENCE-4, REQUEST-5)', () => {
+  const flags = { passive: false, durable: false, exclusive: false, autoDelete: false, noWait: false }
+  const DECLARE = { kind: 'queue.declare', queue: 'q', ...flags, arguments: [] } as const
+
+  async function stalledWithMessage() {
+    const stalling = await openStalling({ durable: false })
+    await stalling.publish('job')
+    await stalling.stall('c')
+    return { ...stalling, worker: await stalling.client('b') }
+  }
+
+  test.each([
+    ['returns', 1],
+    ['is gone', 0],
+  ])('makes a declaration wait until the node %s', async (end, messageCount) => {
+    const { cluster, worker, resume, declare } = await stalledWithMessage()
+
+    worker.send(1, DECLARE)
+    await passSlowly(cluster, 50_000)
+    expect(await eventsOf(worker), 'no response during the stall').toEqual([])
+    await (end === 'returns' ? resume('c') : declare('nodeDown', 'c'))
+    await passSlowly(cluster, 500)
+
+    expect(await worker.all()).toMatchObject([{ method: { kind: 'queue.declare-ok', messageCount } }])
+  })
+
+  test('makes a declaration fail once this node has lost the quorum', async () => {
+    const { cluster, worker } = await stalledWithMessage()
+    worker.send(1, DECLARE)
+    await passSlowly(cluster, 5000)
+
+    cluster.node('b').metadata.servesAlone = true
+    await passSlowly(cluster, 4000)
+
+    expect(await eventsOf(worker)).toEqual(['channel.close'])
+  })
+
+  test('is reported as down to a passive declaration', async () => {
+    const { worker } = await stalledWithMessage()
+
+    expect(await worker.refusal(1, { ...DECLARE, passive: true })).toContain('is down or inaccessible')
+  })
+
+  test('can be deleted', async () => {
+    const { worker, hasQueue } = await stalledWithMessage()
+
+    await worker.call(1, DELETE)
+
+    expect(hasQueue()).toBe(false)
+  })
+
+  test('is unlike a durable queue, whose declaration is refused at once', async () => {
+    const { client, stall } = await openStalling()
+    await stall('c')
+
+    expect(await (await client('b')).refusal(1, { ...DECLARE, durable: true })).toContain('is down or inaccessible')
   })
 })
