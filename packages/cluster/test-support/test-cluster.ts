@@ -201,10 +201,10 @@ export class TestNode {
   }
 
   /** Reset of a stopped node. */
-  leave(): Result<undefined, LeaveError> {
+  leave(intent: { readonly willRejoin?: true } = {}): Result<undefined, LeaveError> {
     const lanes = this.#cluster.network.open(this.self, this.port)
     let left: Result<undefined, LeaveError> | undefined
-    leaveCluster({ lanes, id: this.id, contacts: this.contacts }, (result) => {
+    leaveCluster({ lanes, id: this.id, contacts: this.contacts, ...intent }, (result) => {
       left = result
     })
     this.#cluster.until(() => left !== undefined, `${this.name} leaves`)

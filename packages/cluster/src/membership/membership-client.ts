@@ -82,10 +82,13 @@ export type LeaveError =
  * it comes from a former member that was reset and still has its old address.
  */
 export function leaveCluster(
-  options: { readonly lanes: Pick<ControlLanes, 'ask'>; readonly id: NodeId; readonly contacts: readonly Peer[] },
+  options: Pick<LeaveQuestion, 'id' | 'willRejoin'> & {
+    readonly lanes: Pick<ControlLanes, 'ask'>
+    readonly contacts: readonly Peer[]
+  },
   done: (left: Result<undefined, LeaveError>) => void,
 ): void {
-  const question: LeaveQuestion = { id: options.id, isForget: false }
+  const question: LeaveQuestion = { id: options.id, isForget: false, ...(options.willRejoin && { willRejoin: true }) }
   const contacts = options.contacts.filter((contact) => contact.id !== options.id)
   const askFrom = (i: number, text: string): void => {
     const contact = contacts[i]

@@ -6,11 +6,13 @@
  * taken it for exited, or may not have missed it at all.
  */
 
-import { type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
+import { type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import {
+  CHANGED_TYPE,
   type Command,
   DEFAULT_SITE,
   FOUNDING_LINEAGE,
+  hasCapability,
   type MemberRecord,
   mayMemberReturn,
   missingFeatureFlags,
@@ -200,14 +202,7 @@ export class MembershipCoordinator {
     if (obstacle?.kind === 'refuse') return refuse(replacementAdvice(name, obstacle))
     if (obstacle?.kind === 'wait') return unavailable(answer, replacementAdvice(name, obstacle))
 
-    const record = replacementRecord(name)
-    if (metadata.parameter(record) === undefined) {
-      replacing.isPending = true
-      this.#host.propose({ kind: 'setParameter', ...record, value: 'true' }, () => {
-        replacing.isPending = false
-      })
-      return 'again' // The replacement is recorded before the removal, so that any later leader restores the replicas.
-    }
+    if (!this.#recordReplacement(name, replacing)) return 'again'
     const emptiedQueues = metadata.leaderCount(id) // WIPED-2: every other queue has another leader.
     replacing.isPending = this.#host.proposeConfiguration(
       { kind: 'remove', peer: id },
@@ -220,9 +215,23 @@ export class MembershipCoordinator {
     return 'again'
   }
 
+  /** WIPED-4. Returns true once the record exists, from which any later leader restores the member's replicas. */
+  #recordReplacement(name: NodeName, step: { isPending: boolean }, value = 'true'): boolean {
+    const record = replacementRecord(name)
+    if (this.#host.metadata.parameter(record) !== undefined) return true
+    if (step.isPending) return false
+    step.isPending = true
+    this.#host.propose({ kind: 'setParameter', ...record, value }, () => {
+      step.isPending = false
+    })
+    return false
+  }
+
   /** The first node of a node group is removed after the others, so that an interrupted removal can be repeated. */
-  #leave({ id, isForget }: LeaveQuestion, answer: Answer): void {
+  #leave(question: LeaveQuestion, answer: Answer): void {
+    const { id, isForget, willRejoin } = question
     const patienceEndsMs = this.#host.clock.nowMs() + STALE_REPORT_MS
+    const recording = { isPending: false }
     this.#enqueue(answer, () => {
       const { node, metadata, log, clock } = this.#host
       const leavers = namedNodes(metadata, id)
@@ -240,6 +249,10 @@ export class MembershipCoordinator {
       const stays = this.#host.staysWithout(id)
       const votes = (voter: NodeId): boolean => stays(voter) || this.#host.awaitsFlags(voter)
       if (!hasQuorumWithout(node.configuration, id, votes)) return 'again'
+      const member = metadata.member(id)
+      const value = hasCapability(metadata.featureFlags, 'restoresExactGroupSizes') ? CHANGED_TYPE : 'true'
+      if (willRejoin === true && member !== undefined && !this.#recordReplacement(member.name, recording, value))
+        return 'again'
       const [next = id] = leavers
       const isAppended = this.#host.proposeConfiguration(
         { kind: 'remove', peer: next },
@@ -251,7 +264,7 @@ export class MembershipCoordinator {
           }
           log.info('node left the cluster', { id: next, forgotten: isForget, leader: node.id })
           if (next === id) this.#reply<LeaveAnswer>(answer, { kind: 'left' })
-          else this.#leave({ id, isForget }, answer)
+          else this.#leave(question, answer)
         },
       )
       return isAppended ? 'done' : 'again'

@@ -37,6 +37,8 @@ export type JoinAnswer =
 export interface LeaveQuestion {
   readonly id: NodeId
   readonly isForget: boolean
+  /** The node joins again under its name, and then gets its replicas back. A leader of 0.7.0 ignores this. */
+  readonly willRejoin?: true
 }
 export type LeaveAnswer =
   | { readonly kind: 'left' }

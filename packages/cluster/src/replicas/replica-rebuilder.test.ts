@@ -76,3 +76,24 @@ test('the voters are all disc nodes and no ram node, as the reports on zones ass
   cluster.run(2000)
   expect(cluster.leader().voters().toSorted()).toEqual(disc.map(({ id }) => id))
 })
+
+test.each([
+  ['gets its replica back', { willRejoin: true }, 3, 3],
+  ['gets its replica back, and adds none that an operator has removed', { willRejoin: true }, 2, 2],
+  ['gets no replica after a reset', {}, 3, 2],
+])('a node that leaves and joins again %s (WIPED-4)', (_, intent, sizeBefore, sizeAfter) => {
+  const { cluster, nodes, queue } = withQueue({})
+  const [a, b, c] = nodes
+  if (sizeBefore === 2) a.commit({ kind: 'removeReplica', uid: queue().uid, node: c.id })
+  b.contacts = nodes.map(({ peer }) => peer)
+  b.stop()
+
+  expect(b.leave(intent).ok).toBe(true)
+  cluster.run(3000)
+  expect(1 + queue().mirrors.length, 'no other node takes the replica').toBe(sizeBefore - 1)
+  b.join(a, 'ram')
+  b.start()
+  cluster.run(5000)
+
+  expect(1 + queue().mirrors.length).toBe(sizeAfter)
+})

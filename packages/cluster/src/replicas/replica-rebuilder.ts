@@ -1,6 +1,7 @@
 /**
  * Rebuilds the replicas of quorum queues and streams whose node has been down for too long, and grows quorum queues to a
- * configured size. Both are off by default. It always restores the replicas of a replaced member (WIPED-4).
+ * configured size. Both are off by default. It always restores the replicas of a member that was replaced, or has
+ * changed its type (WIPED-4).
  *
  * Every node measures how long each member has been down, so that a new Raft leader need not start again. Only the
  * leader proposes. The state machine checks each proposal again when it applies it (apply/mirroring.ts in the
@@ -8,6 +9,7 @@
  */
 import type { Log, NodeId, NodeName } from '@warren/kernel'
 import {
+  CHANGED_TYPE,
   type Command,
   groupNodes,
   hostsReplica,
@@ -78,6 +80,7 @@ export class ReplicaRebuilder {
     const repairs: (readonly [Command, QueueRecord])[] = []
     const replaced = replacedNodes(metadata)
     const memberCount = nodeGroupCount(metadata.members())
+    const hasLostDisk = replaced.some((name) => metadata.parameter(replacementRecord(name))?.value !== CHANGED_TYPE)
     let isRestored = true
     let syncing = 0
     let visited = 0
@@ -89,8 +92,8 @@ export class ReplicaRebuilder {
 
       // A queue may lack a free node for days, and evaluating its repair every second would stall the Raft leader.
       const hasFreeNode = openGroups.some((ids) => ids.every((id) => !hostsReplica(queue, id)))
-      const hasLostReplica = replaced.length > 0 && queue.formerGroupSize !== undefined
-      const restoredSize = hasLostReplica ? replicasWanted(queue, memberCount) : 0
+      const formerSize = replaced.length === 0 ? 0 : Math.min(queue.formerGroupSize ?? 0, memberCount)
+      const restoredSize = formerSize > 0 && hasLostDisk ? replicasWanted(queue, memberCount) : formerSize
       if (replicaCount(queue) < restoredSize) isRestored = false
       const command =
         hasFreeNode && repairs.length < SYNCING_MAX ? this.#repairOf(queue, gone, restoredSize) : undefined

@@ -75,18 +75,15 @@ test.each([
   ['exclusive', FEATURE_FLAG_NAMES],
   ['auto-delete', FEATURE_FLAG_NAMES],
   ['transient', REQUIRED_FLAG_NAMES],
-])(
-  'a declaration replaces the %s queue of an unreachable node (ABSENCE-4)',
-  (name, featureFlags) => {
-    const replica = cluster(featureFlags)
-    const before = replica.queue(name)?.uid
-    replica.do(unreachable(hare))
-    expect(replica.do(declareQueue(name, { leader: mole, connection: 'other' }))).toMatchObject({ changed: true })
-    replica.do(returned(hare))
-    expect(replica.queue(name)).toMatchObject({ leader: mole, state: 'running' })
-    expect(replica.queue(name)?.uid).not.toBe(before)
-  },
-)
+])('a declaration replaces the %s queue of an unreachable node (ABSENCE-4)', (name, featureFlags) => {
+  const replica = cluster(featureFlags)
+  const before = replica.queue(name)?.uid
+  replica.do(unreachable(hare))
+  expect(replica.do(declareQueue(name, { leader: mole, connection: 'other' }))).toMatchObject({ changed: true })
+  replica.do(returned(hare))
+  expect(replica.queue(name)).toMatchObject({ leader: mole, state: 'running' })
+  expect(replica.queue(name)?.uid).not.toBe(before)
+})
 
 test('a replaced queue loses its bindings, but its auto-delete exchange stays for the new one', () => {
   const replica = cluster()
@@ -101,7 +98,9 @@ test('a replaced queue loses its bindings, but its auto-delete exchange stays fo
 test.each(['durable', 'transient'])('a declaration does not replace a %s queue (ABSENCE-4)', (name) => {
   const replica = cluster()
   replica.do(unreachable(hare))
-  expect(replica.refuse(declareQueue(name, { durable: name === 'durable', leader: mole }))).toMatchObject({ kind: 'homeNodeDown' })
+  expect(replica.refuse(declareQueue(name, { durable: name === 'durable', leader: mole }))).toMatchObject({
+    kind: 'homeNodeDown',
+  })
 })
 
 test('a command about an earlier absence has no effect (ABSENCE-5)', () => {

@@ -222,7 +222,8 @@ export function decideRemoveReplica(state: MetadataState, { uid, node: named }: 
     const { index } = target
     const led = leader !== node || successor === undefined ? queue : promote(state, queue, { successor, index })
     const left = { ...led, mirrors: without(led.mirrors, node), syncSet: without(led.syncSet, node) }
-    target.replaceQueue(place(state, { ...left, mirrorsChangedAt: index, formerGroupSize: undefined }, index))
+    const final = { formerGroupSize: undefined, isGrowing: undefined } // The operator has chosen the group's size.
+    target.replaceQueue(place(state, { ...left, ...final, mirrorsChangedAt: index }, index))
   })
 }
 

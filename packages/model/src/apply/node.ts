@@ -34,6 +34,7 @@ import { hostsReplica } from '../recovery/copy-role.ts'
 import { isMemberLive, mayMemberReturn } from '../recovery/member-state.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { NodeDown, NodeReturned, NodeUnreachable, NodeUp, SetDraining } from '../schema/command.ts'
+import { CHANGED_TYPE, REPLACED_MEMBER } from '../schema/parameters.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import { completeReplicas } from '../schema/quorum.ts'
 import type { MemberRecord, QueueRecord } from '../schema/record.ts'
@@ -49,7 +50,7 @@ import {
   restoring,
   wouldEmptyFormerReplicas,
 } from '../state/sites/standby-restore.ts'
-import type { MetadataState } from '../state/state.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
 import { missingFeatureFlags } from '../upgrades/flag-table.ts'
 import { removeExchange } from './binding.ts'
 import { afterOutage, restartedPeers } from './members/outage.ts'
@@ -235,7 +236,8 @@ export function leaveQueues(target: Change, node: NodeId): Steps {
 
 /**
  * Returns the `formerGroupSize` of a queue whose replica on `node` is removed. An even size is rounded down, because it
- * tolerates no more failures, and usually means that the node's successor has its replica already.
+ * tolerates no more failures, and usually means that the node's successor has its replica already. A node that only
+ * changes its type has no successor.
  */
 function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: NodeId): number | undefined {
   if (
@@ -245,7 +247,10 @@ function groupSizeToRestore(state: MetadataState, queue: QueueRecord, node: Node
   )
     return queue.formerGroupSize
   const size = replicaCount(queue)
-  return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 ? size - 1 : size)
+  const record = state.parameters.get(
+    parameterKey({ component: REPLACED_MEMBER, vhost: '', name: state.nodeName(node) }),
+  )
+  return Math.max(queue.formerGroupSize ?? 0, size % 2 === 0 && record?.value !== CHANGED_TYPE ? size - 1 : size)
 }
 
 function replaceRemovedLeader(target: Change, queue: QueueRecord, left: QueueRecord): void {

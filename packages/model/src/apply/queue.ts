@@ -274,6 +274,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     move: undefined,
     pausedAtMs: undefined,
     formerGroupSize: undefined,
+    isGrowing: undefined,
     isForming: false,
     quorumDefaults,
   }

@@ -165,6 +165,7 @@ export function writeQueue(queue: QueueRecord): Written<'Queue'> {
     move: queue.move ?? null,
     pausedAtMs: queue.pausedAtMs ?? null,
     formerGroupSize: queue.formerGroupSize ?? null,
+    isGrowing: queue.isGrowing ?? null,
     isForming: queue.isForming ? true : null,
     quorumDefaults: queue.quorumDefaults ?? null,
   }
@@ -237,6 +238,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     move: message.move == null ? undefined : readMove(embedded<'ReplicaMove'>(message.move), state),
     pausedAtMs: message.pausedAtMs == null ? undefined : wireInteger(message.pausedAtMs),
     formerGroupSize: message.formerGroupSize ?? undefined,
+    isGrowing: message.isGrowing === true ? true : undefined,
     isForming: message.isForming === true,
     quorumDefaults,
   }

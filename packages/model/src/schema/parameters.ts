@@ -45,6 +45,9 @@ export const UNREACHABLE_MEMBER = 'unreachable-member'
  */
 export const REPLACED_MEMBER = 'replaced-member'
 
+/** The value of `REPLACED_MEMBER` for a node that only changes its type. Its queues regain exactly their former size. */
+export const CHANGED_TYPE = '"changed type"'
+
 /**
  * Global, in a cluster that was made by `detach_copy`. Under a copy's id: that its links have been suspended once. Under
  * `links`: that they still are. It is neither listed nor exported.

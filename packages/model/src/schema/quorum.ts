@@ -14,7 +14,7 @@
 import type { NodeId } from '@warren/kernel'
 import { needsMajority } from './queue-types.ts'
 import type { QueueRecord } from './record.ts'
-import { replicaCount } from './replica-count.ts'
+import { declaredGroupSize, isReplacing, replicaCount } from './replica-count.ts'
 
 /** QUORUM-1. True if the replica counts towards the majority. `node` must be the leader or a mirror. */
 export function isOfGroup(queue: QueueRecord, node: NodeId): boolean {
@@ -51,16 +51,22 @@ export function initialMajority(queue: QueueRecord): number {
 }
 
 /**
- * Returns `given` with an updated `quorum` (QUORUM-3), `isForming` (QUORUM-4) and `yielded` (YIELD-3). `parted` must already
- * be up to date.
+ * Returns `given` with an updated `quorum` (QUORUM-3), `isForming` (QUORUM-4), `isGrowing` (PLACE-14) and `yielded`
+ * (YIELD-3). `parted` must already be up to date.
  */
 export function withQuorum(given: QueueRecord): QueueRecord {
   const isFormed = given.isForming && given.syncSet.length >= initialMajority(given)
-  const queue = withYielded(isFormed ? { ...given, isForming: false } : given)
+  const queue = withYielded(withGrowthEnded(isFormed ? { ...given, isForming: false } : given))
   if (!needsMajority(queue)) return queue
   const quorum = isBelowMinimum(queue) ? queue.quorum.filter((node) => isReplica(queue, node)) : queue.syncSet
   const isSame = quorum.length === queue.quorum.length && quorum.every((node, i) => node === queue.quorum[i])
   return isSame ? queue : { ...queue, quorum }
+}
+
+function withGrowthEnded(queue: QueueRecord): QueueRecord {
+  if (queue.isGrowing === undefined) return queue // The common case.
+  const size = 1 + queue.mirrors.filter((node) => isOfGroup(queue, node)).length
+  return size - Number(isReplacing(queue.move)) < declaredGroupSize(queue) ? queue : { ...queue, isGrowing: undefined }
 }
 
 /** YIELD-3. A replica that has yielded may miss any message that the queue confirms afterwards. */

@@ -79,7 +79,7 @@ export type MirrorPlaces =
   | { readonly mode: 'nodes'; readonly nodes: readonly NodeName[] }
   /**
    * `size` replicas, including the leader, are chosen on declare. Only operators change them, unless the group is below
-   * `target`.
+   * `target` or `isGrowing`.
    */
   | { readonly mode: 'group'; readonly size: number; readonly target: number }
 
@@ -251,6 +251,8 @@ export interface QueueRecord {
   readonly pausedAtMs: number | undefined
   /** The size of the group before a replica's node was removed from the cluster, if any was. See `replicasWanted`. */
   readonly formerGroupSize: number | undefined
+  /** Set until a group that was declared on too few nodes has its size, or an operator removes a replica (PLACE-14). */
+  readonly isGrowing: true | undefined
   /**
    * See QUORUM-4 in schema/quorum.ts. An old snapshot lacks it, so it only affects what a node does: never the
    * outcome of a command, or the state hash.

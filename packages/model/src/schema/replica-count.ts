@@ -14,6 +14,12 @@ export function replicaCount({ mirrors, move }: QueueRecord): number {
   return 1 + mirrors.length - (isReplacing(move) ? 1 : 0)
 }
 
+/** The replicas, including the leader, with which a quorum queue or stream was declared. 0 for other queues. */
+export function declaredGroupSize({ settings: { mirroring } }: QueueRecord): number {
+  if (mirroring?.mode !== 'group') return 0
+  return mirroring.size === Number.MAX_SAFE_INTEGER ? STREAM_REPLICAS_MIN : mirroring.size
+}
+
 /**
  * The replicas, including the leader, that the queue should have in a cluster with `memberCount` nodes. A quorum queue
  * or stream should have as many as it was declared with, or had before a node was removed.
@@ -23,6 +29,6 @@ export function replicasWanted(queue: QueueRecord, memberCount: number): number 
   if (mirroring === undefined) return 1
   if (mirroring.mode === 'exactly') return Math.min(mirroring.count, memberCount)
   if (mirroring.mode !== 'group') return replicaCount(queue)
-  const declared = mirroring.size === Number.MAX_SAFE_INTEGER ? STREAM_REPLICAS_MIN : mirroring.size
+  const declared = declaredGroupSize(queue)
   return Math.min(Math.max(declared, mirroring.target, queue.formerGroupSize ?? 0, replicaCount(queue)), memberCount)
 }

@@ -106,6 +106,7 @@ describe('the placement after a failover from a to b', () => {
     ['state', 'down'],
     ['durable', false],
     ['isForming', true],
+    ['isGrowing', true],
     ['move', { from: 'b', to: 'c' }],
     ['standby', 'w'],
     ['mirrors', ['c', 'b']],

@@ -59,7 +59,7 @@ export class AlikeQueues {
     if (after === before || after?.state !== 'running' || before.move !== undefined) return
     // An index that the command has not set belongs to this queue alone.
     if (after.mirrorsChangedAt !== this.#target.index) return
-    if (!isSameExtraStandbys(before.extraStandbys, after.extraStandbys)) return
+    if (before.isGrowing !== after.isGrowing || !isSameExtraStandbys(before.extraStandbys, after.extraStandbys)) return
     const isReplica = (node: NodeId): boolean => node === before.leader || before.mirrors.includes(node)
     if (after.mirrors.length !== before.mirrors.length || !isReplica(after.leader) || !after.mirrors.every(isReplica))
       return
@@ -78,6 +78,7 @@ function isPlacedAlike(one: QueueRecord, other: QueueRecord): boolean {
     one.state === other.state &&
     one.durable === other.durable &&
     one.isForming === other.isForming &&
+    one.isGrowing === other.isGrowing &&
     one.move === other.move &&
     one.isRestoring === other.isRestoring &&
     isSameExtraStandbys(one.extraStandbys, other.extraStandbys) &&

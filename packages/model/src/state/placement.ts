@@ -28,6 +28,8 @@
  * meanwhile. The move is cancelled if the chosen node goes down or is drained, and waits while the queue is down.
  * PLACE-13 Once the primary site has changed, `nodes` that lists no member of that site acts as `exactly` with as many
  * replicas as it lists. The policy was written for the other site, and would otherwise leave the queue without mirrors.
+ * PLACE-14 A group that was declared on too few nodes grows to its declared size when nodes become available, unless an
+ * operator has removed one of its replicas. It never grows from one replica to two, which either node's failure would stop.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { followsOldRule } from '../formats/old-rules.ts'
@@ -35,8 +37,10 @@ import { afterRangesOf } from '../history/index-ranges.ts'
 import { begunAt } from '../history/lineage.ts'
 import { EPOCHS_BEFORE_PROMOTION, epochsUpToSiteChange, positionOfSiteChange } from '../history/node-life.ts'
 import { nodeGroupOf } from '../schema/groups/node-group.ts'
+import { isBelowMinimum } from '../schema/quorum.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
-import { isReplacing } from '../schema/replica-count.ts'
+import { declaredGroupSize, isReplacing, replicaCount } from '../schema/replica-count.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import {
   mirrorsOnePerGroup,
   onePerFreeGroup,
@@ -51,6 +55,8 @@ type QueueGroup = Extract<MirrorPlaces, { mode: 'group' }>
 
 /** The epochs remembered for a mirrored queue: enough for those that one side passes through during a partition. */
 const EPOCHS_MAX = 8
+/** The smallest group that survives a failure. */
+const TOLERANT_GROUP_SIZE = 3
 
 /**
  * Returns `queue` with its required mirrors, or the same object if nothing changes. `index` is the Raft index of the
@@ -183,7 +189,21 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
   const alone = { ...queue, leader, mirrors: [], syncSet: [leader] }
   const mirrors = mirroring.mode === 'group' ? newGroup(state, alone, mirroring) : mirrorsOf(state, alone, mirroring)
   // The queue is new, so its empty mirrors are in sync.
-  return { ...alone, mirrors, syncSet: [leader, ...mirrors.filter((node) => state.isRunning(node))] }
+  const syncSet = [leader, ...mirrors.filter((node) => state.isRunning(node))]
+  return growingIfSmall(state, { ...alone, mirrors, syncSet })
+}
+
+/** PLACE-14, for a queue whose group has just been chosen. */
+function growingIfSmall(state: MetadataState, queue: QueueRecord): QueueRecord {
+  const isSmall = replicaCount(queue) < declaredGroupSize(queue)
+  return isSmall && hasCapability(state.featureFlags, 'growsToDeclaredSize') ? { ...queue, isGrowing: true } : queue
+}
+
+/** PLACE-14. The size to which the group grows now, or 0. A minority of a group does not change the group. */
+function sizeToGrowTo(state: MetadataState, queue: QueueRecord): number {
+  if (queue.isGrowing !== true || queue.move !== undefined || isBelowMinimum(queue)) return 0
+  const size = Math.min(declaredGroupSize(queue), replicaCount(queue) + freeNodes(state, queue).length)
+  return size < TOLERANT_GROUP_SIZE ? 0 : size
 }
 
 /** Chooses the group of a queue that becomes a quorum queue, preferring its current mirrors (PLACE-8). */
@@ -196,7 +216,7 @@ export function placeGroup(state: MetadataState, queue: QueueRecord, index: numb
   const count = Math.max(Math.max(mirroring.size, mirroring.target) - 1, isDown ? queue.mirrors.length : 0)
   const settled = targetInGroup(state, queue) === undefined ? withoutMove(queue) : cancelMove(queue, index)
   const remaining = isDown ? grownGroup(state, settled, count + 1) : exactly(state, settled, count)
-  return withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index)
+  return growingIfSmall(state, withMirrors(settled, fillWithAnyMember(state, settled, remaining, count), index))
 }
 
 /** Removes all mirrors except the target of a requested move (PLACE-12), unless the queue is down (PLACE-1). */
@@ -291,7 +311,7 @@ function handOver(
 function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlaces): readonly NodeId[] {
   const moving = isReplacing(queue.move) ? 1 : 0
   if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
-  if (places.mode === 'group') return grownGroup(state, queue, places.target)
+  if (places.mode === 'group') return grownGroup(state, queue, Math.max(places.target, sizeToGrowTo(state, queue)))
   const remaining = queue.mirrors.filter((node) => isWanted(state, node, places))
   const added: NodeId[] = []
   for (const id of state.members.keys()) {

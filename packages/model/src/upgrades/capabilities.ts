@@ -21,6 +21,14 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'A declaration replaces any transient queue of an unreachable node with an empty one.',
   },
+  growsToDeclaredSize: {
+    flag: WARREN_0_8,
+    without: 'A quorum queue or stream that was declared on too few nodes grows only by an operator.',
+  },
+  restoresExactGroupSizes: {
+    flag: WARREN_0_8,
+    without: 'After a node has changed its type, its queues regain their declared size, even after delete_member.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

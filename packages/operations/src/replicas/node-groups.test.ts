@@ -12,8 +12,8 @@ import { rebalanceQueues } from './rebalance.ts'
 import { addReplica, growQueues, shrinkQueues, transferLeader } from './replicas.ts'
 
 class Groups extends OperatorCluster {
-  constructor(ids: string) {
-    super('')
+  constructor(ids: string, options = {}) {
+    super('', options)
     this.add(ids)
   }
 
@@ -205,7 +205,7 @@ test('SITE-7: a further standby replica moves within its group too', () => {
 })
 
 test('the name of the first node stands for its group in the commands for replicas', async () => {
-  const cluster = new Groups('aAbB')
+  const cluster = new Groups('aAbB', { disabledFlag: 'warren_0.8.0' }) // The queues must not grow by themselves.
   cluster.declareAll('pq', QUORUM)
   cluster.add('cC')
   cluster.copyInstantly()

@@ -9,7 +9,7 @@ const REPAIR = { type: 'all', repair: true }
 
 /** The node `a` leads three queues, and `c` has joined after they were declared. */
 function grownCluster(groupSize: number) {
-  const cluster = new OperatorCluster('ab')
+  const cluster = new OperatorCluster('ab', { disabledFlag: 'warren_0.8.0' })
   for (const name of ['p', 'q', 'r']) cluster.declare(name, { ...QUORUM, 'x-quorum-initial-group-size': groupSize })
   cluster.join('c')
   cluster.copyInstantly()

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest'
 import { failure, NO_QUORUM, OperatorCluster, QUORUM } from '../../test-support/operator-cluster.ts'
 import { checkReplicas, clusterSizeWarnings, repairReplicas } from './repair-replicas.ts'
 
-/** Each queue has two of its three replicas. */
+/** Each queue has two of its three replicas, because it was declared before groups grew by themselves. */
 function grownCluster(queueCount = 1) {
-  const cluster = new OperatorCluster('ab')
+  const cluster = new OperatorCluster('ab', { disabledFlag: 'warren_0.8.0' })
   for (let at = 0; at < queueCount; at += 1) cluster.declare(`q${at}`, QUORUM)
   cluster.join('c')
   return { cluster, queues: () => [...cluster.metadata.queues()] }

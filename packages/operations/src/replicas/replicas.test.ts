@@ -53,7 +53,7 @@ test('grow refuses an invalid pattern', async () => {
 })
 
 test('grow even adds a replica to the matching queues that have an even number', async () => {
-  const cluster = new OperatorCluster('ab')
+  const cluster = new OperatorCluster('ab', { disabledFlag: 'warren_0.8.0' })
   cluster.declare('q-even', QUORUM)
   cluster.declare('q-odd', { ...QUORUM, 'x-quorum-initial-group-size': 1 })
   cluster.declare('other', QUORUM)

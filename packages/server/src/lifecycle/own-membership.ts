@@ -115,7 +115,7 @@ export class OwnMembership {
     if (role === 'ram' && !this.#ports.allowsRamNode) return fail({ kind: 'unavailable', text: RAM_DENIED })
     if (contacts.length === 0) return fail({ kind: 'notClustered' })
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
-    const left = await this.#leave()
+    const left = await this.#leave({ willRejoin: true })
     if (!left.ok) return left
     const next = this.#ports.newIdentity(role)
     const joined = await this.#joinAny(next, contacts)
@@ -222,12 +222,12 @@ export class OwnMembership {
   }
 
   /** Asks the other members to remove this node. Succeeds at once if there are none. */
-  async #leave(): Promise<Result<void, ResetRefusal>> {
+  async #leave(intent: { readonly willRejoin?: true } = {}): Promise<Result<void, ResetRefusal>> {
     const { id, contacts, isOnlyDisc } = this.#identity.now
     if (contacts.length === 0) return ok(undefined)
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
-      leaveCluster({ lanes: this.#ports.lanes, id, contacts }, resolve)
+      leaveCluster({ lanes: this.#ports.lanes, id, contacts, ...intent }, resolve)
     })
     if (left.ok) return ok(undefined)
     if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })

@@ -65,7 +65,8 @@ function disabledFeature(limits: DeclarationLimits, metadata: Metadata, command:
       : `cannot change queue '${queue.name}': queue type ${type} is not enabled`
   }
   const existing = metadata.queue(command.vhost, command.name)
-  if ((existing !== undefined && !isReplaceable(existing, metadata.featureFlags)) || roleOf(command.name).isInternal) return undefined
+  if ((existing !== undefined && !isReplaceable(existing, metadata.featureFlags)) || roleOf(command.name).isInternal)
+    return undefined
   if (!isEnabled) return `cannot declare queue '${command.name}': queue type ${type} is not enabled`
   if (!command.durable && !command.exclusive && !limits.allowsTransientQueues)
     return `cannot declare queue '${command.name}': the deprecated feature transient_nonexcl_queues is not permitted`

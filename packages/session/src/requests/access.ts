@@ -1,7 +1,14 @@
 /** Opens the queue that a grant names. Each function throws a `Refusal`. */
 import type { QueueError, QueueHandle } from '@warren/broker'
 import { assertNever, type QueueName, type VhostName } from '@warren/kernel'
-import { awaitsReturn, entityText, isReplaceable, type Metadata, type QueueRecord, SELECTOR_ARGUMENT } from '@warren/model'
+import {
+  awaitsReturn,
+  entityText,
+  isReplaceable,
+  type Metadata,
+  type QueueRecord,
+  SELECTOR_ARGUMENT,
+} from '@warren/model'
 import { Refusal } from '../node/session-error.ts'
 import type { ChannelScope } from './channel-scope.ts'
 import type { QueueGrant } from './grants.ts'

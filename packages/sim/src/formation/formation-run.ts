@@ -10,7 +10,7 @@
  */
 import { longstr } from '@warren/codec'
 import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
-import { REPLACED_MEMBER } from '@warren/model'
+import { hasCapability, REPLACED_MEMBER } from '@warren/model'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
@@ -22,6 +22,7 @@ import { Deployment, FIRST_HOSTS, SHAPES, type Shape } from './deployment.ts'
 
 const VHOST = '/' as VhostName
 const MIRRORED = 'mirrored' as QueueName
+const GROWING = 'growing' as QueueName
 const SINGLE = 'single' as QueueName
 const ORDERS = ['abc', 'acb', 'bac', 'bca', 'cab', 'cba']
 /** The configuration of these shapes' first node is also that of a single node. */
@@ -81,10 +82,20 @@ export class FormationRun {
     await this.#wipeFirstNodeWhileAllAreDown()
     if (this.mode !== 'join-script') await this.#unmountTwoDisksWhileAllAreDown()
     await this.#unmountDisksInTurn()
-    await this.#start([this.#add('d')])
+    await this.#addNode()
 
     await this.#checkMessages()
     return { seed: world.seed, events: world.ran, confirmed: this.#ledger.confirmed, ...this.#counts }
+  }
+
+  /** PLACE-14. A queue that was declared on too few nodes gets a replica on the new one, under load. */
+  async #addNode(): Promise<void> {
+    const mustGrow = hasCapability(this.#cluster.newestMetadata.featureFlags, 'growsToDeclaredSize')
+    await this.#declare(GROWING, 'quorum', 5)
+    await this.#cluster.pass(this.#world.between(0, 1_000))
+    await this.#start([this.#add('d')])
+    const hasGrown = (): boolean => this.#cluster.newestMetadata.queue(VHOST, GROWING)?.syncSet.length === 4
+    if (mustGrow) await this.#cluster.poll('SIM-FORM-1: a small group grows', STEP_MS_MAX, hasGrown)
   }
 
   #add(name: string): SimNode {
@@ -280,11 +291,8 @@ export class FormationRun {
     await this.#declare('quorum', 'quorum')
   }
 
-  #declare(name: string, type: string): Promise<void> {
-    const size = {
-      name: 'x-quorum-initial-group-size',
-      value: { type: 'long', value: name === SINGLE ? 1 : 3 },
-    } as const
+  #declare(name: string, type: string, groupSize = name === SINGLE ? 1 : 3): Promise<void> {
+    const size = { name: 'x-quorum-initial-group-size', value: { type: 'long', value: groupSize } } as const
     const table = [{ name: 'x-queue-type', value: longstr(type) }, ...(type === 'quorum' ? [size] : [])]
     const queue = { vhost: VHOST, name: name as QueueName, arguments: table }
     this.#cluster.metadata.declareQueue({ ...queue, durable: true, leader: present(this.#inOrder()[0]).id })

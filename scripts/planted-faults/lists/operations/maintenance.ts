@@ -4,6 +4,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const SIMULATION = 'test/sim/maintenance.test.ts'
 const QUEUES = 'packages/broker/src/queues/directory/queue-maintenance.test.ts'
 const MODEL = 'packages/model/src/apply/queue-maintenance.test.ts'
+const GROWTH = 'packages/model/src/state/group-growth.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const ACTIONS = 'packages/operations/src/queues/queue-maintenance.ts'
 const CONFIGURE = "permission: { tag: 'management', queue: 'configure' },\n"
@@ -17,6 +18,12 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', MODEL, {
     'keeps-the-old-replica': ['isReplacing(move) ? withoutReplaced(led, move, index) : led', 'led'],
+  }),
+  ...faultsIn('growth', 'packages/model/src/state/placement.ts', GROWTH, {
+    'grows-from-one-replica-to-two': ['size < TOLERANT_GROUP_SIZE ? 0 : size', 'size', 'PLACE-14'],
+  }),
+  ...faultsIn('growth', 'packages/model/src/apply/mirroring.ts', GROWTH, {
+    'undoes-delete-member': [', isGrowing: undefined }', ' }', 'PLACE-14'],
   }),
   ...faultsIn('maintenance', 'packages/model/src/state/placement.ts', QUEUES, {
     'forgets-the-pause-in-a-failover': [

@@ -106,7 +106,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'a-lagging-node-causes-no-marker': ['metadata.outOfSyncCount > 0', 'false', 'MAJORITY-4'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/membership/membership-coordinator.ts', {
-    'does-not-restore-the-replicas': ['metadata.parameter(record) === undefined', 'false', 'WIPED-4'],
+    'does-not-restore-the-replicas': ['this.#host.metadata.parameter(record) !== undefined', 'true', 'WIPED-4'],
+  }),
+  ...onlyIn('formation', 'packages/model/src/state/placement.ts', {
+    'a-small-group-stays-small': ['Math.max(places.target, sizeToGrowTo(state, queue))', 'places.target', 'PLACE-14'],
   }),
   ...onlyIn('formation', 'packages/cluster/src/replicas/member-replacement.ts', {
     'old-disk-replaces-a-last-copy': ['if (isReturn) return', 'if (false) return', 'WIPED-6'],
