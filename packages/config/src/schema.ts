@@ -16,6 +16,7 @@ import { HTTP_BACKEND_SETTINGS } from './login/http-settings.ts'
 import { LDAP_SETTINGS } from './login/ldap-settings.ts'
 import { LOGIN_SETTINGS } from './login/login-settings.ts'
 import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
+import { PROXY_SETTINGS } from './login/proxy-settings.ts'
 import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
 import { PLUGIN_LISTENER_SETTINGS } from './protocols/plugin-listeners.ts'
 import { CLIENT_PROTOCOL_SETTINGS } from './protocols/protocol-settings.ts'
@@ -58,6 +59,7 @@ export function settingsTable(ownHost: string) {
     ...PLUGIN_LISTENER_SETTINGS,
     ...CLIENT_PROTOCOL_SETTINGS,
     ...LOGIN_SETTINGS,
+    ...PROXY_SETTINGS,
     ...BACKEND_SETTINGS,
     ...HTTP_BACKEND_SETTINGS,
     ...OAUTH2_SETTINGS,

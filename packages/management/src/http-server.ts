@@ -2,13 +2,20 @@
  * An HTTP listener. The request handler is loaded on the first request, so an unused API costs no memory. Slow and idle
  * clients are disconnected.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http'
 import { createServer as createTlsServer, type ServerOptions } from 'node:https'
 import type { Socket } from 'node:net'
 import { Server as TlsServer } from 'node:tls'
 import type { Log, Result } from '@warren/kernel'
 import { Activity, type NodeControl } from '@warren/operations'
 import type { ApiOptions } from './api.ts'
+import { setClientAddress } from './http/client-address.ts'
 import { ConnectionCap } from './http/connection-cap.ts'
 import { accessLine } from './http/request-log.ts'
 import type { MetricsOptions } from './metrics/metrics.ts'
@@ -32,6 +39,8 @@ interface PortOptions {
   readonly compresses?: boolean
   /** Receives a line for the access log after each response. */
   readonly logAccess?: (line: string) => void
+  /** Finds the client behind a trusted proxy. If absent, the client is the peer of the socket. */
+  readonly proxies?: { clientOf(peer: string, headers: IncomingHttpHeaders): string }
   readonly tls?: HttpsOptions
 }
 
@@ -63,6 +72,8 @@ export class HttpServer {
     const pending = new WeakMap<Socket, Set<ServerResponse>>()
     const reply = (request: IncomingMessage, response: ServerResponse): void => {
       if (!compresses) request.headers['accept-encoding'] = 'identity'
+      const peer = request.socket.remoteAddress ?? ''
+      setClientAddress(request, options.proxies?.clientOf(peer, request.headers) ?? peer)
       cap.requested(request, response)
       const responses = pending.get(request.socket) ?? new Set()
       const previous = [...responses].at(-1)

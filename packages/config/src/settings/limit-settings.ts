@@ -75,7 +75,7 @@ export const LIMIT_SETTINGS = {
     key: 'connections_without_login_per_address_max',
     type: wholeNumber(1, 1e6, 2_000),
     default: 2_000,
-    text: "Maximum number of unauthenticated connections from one address. Behind a load balancer, all clients share the balancer's address unless `proxy_protocol` is on.",
+    text: "Maximum number of unauthenticated connections from one address. Behind a load balancer, all clients share the balancer's address unless `proxy_protocol` is on or, for WebSocket, `trusted_proxies` lists it.",
   }),
   channelsPerNodeMax: limit(
     'channel_max_per_node',

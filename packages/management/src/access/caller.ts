@@ -4,6 +4,7 @@ import { type BackendPermissions, isProxied, mayEnter, type Principal } from '@w
 import type { VhostName } from '@warren/kernel'
 import type { Problem } from '@warren/model'
 import type { AppControl } from '@warren/operations'
+import { clientAddress } from '../http/client-address.ts'
 import { HttpError, notAuthorised } from '../http/http-error.ts'
 
 export interface Caller {
@@ -36,7 +37,7 @@ export async function authenticate(
   credentials = credentialsOf(request),
 ): Promise<Caller> {
   if (credentials === undefined) throw new HttpError(401, undefined, CHALLENGE)
-  const peerHost = request.socket.remoteAddress ?? ''
+  const peerHost = clientAddress(request)
   const login = await app.login(credentials, peerHost, { isProxied: isProxied(request.headers) })
   if (login.ok) {
     const user = login.value

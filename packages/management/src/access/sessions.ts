@@ -10,6 +10,7 @@ import { type Credentials, isProxied } from '@warren/auth'
 import type { UserName } from '@warren/kernel'
 import type { UserRecord } from '@warren/model'
 import type { AppControl } from '@warren/operations'
+import { clientAddress } from '../http/client-address.ts'
 import { badRequest, HttpError } from '../http/http-error.ts'
 import { authenticate, type Caller } from './caller.ts'
 import { COOKIE_LENGTH_MAX, type CookieCipher } from './cookie-cipher.ts'
@@ -93,7 +94,7 @@ export class Sessions {
     const [given, expected] = [Buffer.from(signature), Buffer.from(await this.#sign(user, endsAt))]
     if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
     requireConsoleHeader(request)
-    const peerHost = request.socket.remoteAddress ?? ''
+    const peerHost = clientAddress(request)
     const admitted = app.admit(user.name, peerHost, isProxied(request.headers))
     return admitted.ok ? { user: admitted.value, peerHost } : undefined
   }

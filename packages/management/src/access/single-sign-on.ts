@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { errorMessage, type Log } from '@warren/kernel'
 import type { AppControl } from '@warren/operations'
+import { clientAddress } from '../http/client-address.ts'
 import { badRequest, HttpError, unavailable } from '../http/http-error.ts'
 import type { Reply } from '../http/reply.ts'
 import { authenticate, hasTag } from './caller.ts'
@@ -110,7 +111,7 @@ export class SingleSignOn {
   }
 
   #fail(request: IncomingMessage, { home, place }: ConsolePage, problem: Problem, reason: string): Reply {
-    this.#options.log.warn('single sign-on failed', { peer: request.socket.remoteAddress, reason })
+    this.#options.log.warn('single sign-on failed', { peer: clientAddress(request), reason })
     return redirect(`${home}?sign-in=${problem}${place}`)
   }
 

@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { REDACTED } from '@warren/kernel'
+import { clientAddress } from './client-address.ts'
 
 /** Basic credentials for downloading definitions, the key of the setup link, and the callback of single sign-on. */
 const SECRET_PARAMETERS = ['auth', 'key', 'code', 'state', 'access_token', 'password']
@@ -29,28 +30,29 @@ export interface RequestFact {
 
 /** Undefined for a request that only reads. */
 export function requestFact(
-  { method = '', url = '', socket }: IncomingMessage,
+  request: IncomingMessage,
   { statusCode: status }: ServerResponse,
   user: string,
 ): RequestFact | undefined {
+  const { method = '', url = '' } = request
   if (['GET', 'HEAD', 'OPTIONS'].includes(method)) return undefined
   const sent = loggedTarget(url).replace(/\?.*/, '')
   // With `escaped_dots`, the client has appended two dots to each name that consists only of dots.
   const isEscaped = new URLSearchParams(/\?[^#]*/.exec(url)?.[0]).get('escaped_dots') === 'true'
   const path = isEscaped ? sent.replace(/(?<=\/)\.\.(?=\.+(?:\/|$))/g, '') : sent
-  return { user, peer: socket.remoteAddress ?? '', method, path, status }
+  return { user, peer: clientAddress(request), method, path, status }
 }
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
 
 /** `127.0.0.1 - guest [31/Dec/2026:23:59:59 +0000] "GET /api/overview HTTP/1.1" 200 2714 "" "curl/7.88.1"` */
 export function accessLine(request: IncomingMessage, response: ServerResponse, now: Date): string {
-  const { method, url, httpVersion, headers, socket } = request
+  const { method, url, httpVersion, headers } = request
   const [day, time] = [now.toISOString().slice(8, 10), now.toISOString().slice(11, 19)]
   const at = `${day}/${MONTHS[now.getUTCMonth()]}/${now.getUTCFullYear()}:${time} +0000`
   const asked = quoted(`${method} ${loggedTarget(url)} HTTP/${httpVersion}`)
   const length = response.getHeader('content-length') ?? '-'
-  const from = `${socket.remoteAddress?.replace(/^::ffff:/, '') ?? '-'} - ${userOf(headers.authorization)} [${at}]`
+  const from = `${clientAddress(request).replace(/^::ffff:/, '') || '-'} - ${userOf(headers.authorization)} [${at}]`
   return `${from} ${asked} ${response.statusCode} ${length} ${quoted(loggedTarget(headers.referer))} ${quoted(headers['user-agent'])}`
 }
 

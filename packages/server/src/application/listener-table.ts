@@ -7,7 +7,7 @@ import { amqp10Protocol } from '@warren/amqp10'
 import type { Config, PluginListener, ProtocolConfigs, TlsConfig, WebSocketConfig } from '@warren/config'
 import { present } from '@warren/kernel'
 import { mqttProtocol } from '@warren/mqtt'
-import { type CertificateReloader, UNIX_PREFIX } from '@warren/platform'
+import { type CertificateReloader, TrustedProxies, UNIX_PREFIX } from '@warren/platform'
 import type { Protocol } from '@warren/session'
 import { stompProtocol } from '@warren/stomp'
 import { streamProtocol } from '@warren/stream-protocol'
@@ -98,6 +98,7 @@ export class ListenerTable {
       ...config,
       name: plugin.replace('rabbitmq_web_', 'web-'),
       ...present(WEB_SOCKETS[protocol], 'only these protocols have a WebSocket listener'),
+      proxies: new TrustedProxies(this.#config),
       needsSubprotocol: protocol !== 'stomp',
       upgradeTimeoutMs: Math.min(handshakeTimeoutMs, config.request.timeoutMs ?? handshakeTimeoutMs),
       loginBytesMax: Math.max(LOGIN_BYTES_MIN, mqtt.packetBytesMaxUnauthenticated, stomp.loginFrameBytesMax),

@@ -2,10 +2,9 @@
  * The PROXY protocol, versions 1 and 2 (HAProxy: The PROXY protocol, §2): the header in which a load balancer
  * passes on the address of its client, and the client's TLS version and cipher suite. Pure.
  */
-import { isIP, SocketAddress } from 'node:net'
 import type { TransportFacts } from '@warren/broker'
 import { fail, ok, type Result } from '@warren/kernel'
-import { namedSuiteFacts } from '@warren/platform'
+import { namedSuiteFacts, normalAddress, normalIpv6 } from '@warren/platform'
 
 export interface Endpoints {
   readonly peerHost: string
@@ -114,19 +113,4 @@ function findExtension(extensions: Buffer, type: number): Buffer | undefined {
 function addressText(bytes: Buffer): string {
   if (bytes.length === 4) return bytes.join('.')
   return normalIpv6(Array.from({ length: 8 }, (_, at) => bytes.readUInt16BE(2 * at).toString(16)).join(':'))
-}
-
-/** Returns undefined if the text is not an IP address. The protocol has no zone IDs (`%eth0`). */
-function normalAddress(text: string): string | undefined {
-  const version = text.includes('%') ? 0 : isIP(text)
-  if (version === 0) return undefined
-  return version === 4 ? text : normalIpv6(text)
-}
-
-/**
- * The form that a direct connection from the same client would have (RFC 5952; IPv4 for a mapped address), so that
- * `loopback_users`, per-address limits and authentication backends see one spelling.
- */
-function normalIpv6(address: string): string {
-  return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '')
 }

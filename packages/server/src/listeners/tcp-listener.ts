@@ -1,4 +1,5 @@
 /** Accepts the connections of a TCP port or a Unix domain socket, and passes them to a protocol. */
+import type { IncomingHttpHeaders } from 'node:http'
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { TlsFacts, TransportFacts } from '@warren/broker'
@@ -223,7 +224,9 @@ export class TcpListener {
 
   /** `rest` is the input that was read together with the PROXY header. */
   #enter(accepted: Socket, endpoints: Endpoints, rest: Buffer): void {
-    const settled = this.#dependencies.preLoginLimiter.admit(endpoints.peerHost)
+    // The client of a trusted proxy is not known before its upgrade request.
+    const isProxy = this.spec.webSocket?.proxies?.includes(endpoints.peerHost) === true
+    const settled = this.#dependencies.preLoginLimiter.admit(isProxy ? undefined : endpoints.peerHost)
     if (settled === undefined) {
       this.#refuse(accepted, endpoints)
       return
@@ -318,11 +321,17 @@ export class TcpListener {
   }
 
   /** The client counts as unauthenticated during the HTTP upgrade too. */
-  #upgrade(socket: Socket, { endpoints, settled }: AcceptedClient, rest: Buffer, tls: TlsFacts | undefined): void {
-    const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
+  #upgrade(socket: Socket, peer: AcceptedClient, rest: Buffer, tls: TlsFacts | undefined): void {
+    let admitted: AcceptedClient | undefined
     this.#webSocket?.accept(socket, rest, {
-      refused: (reason) => this.#refused(peer, reason, 'protocolError'),
+      refused: (reason) =>
+        this.#refused(`${peer.endpoints.peerHost}:${peer.endpoints.peerPort}`, reason, 'protocolError'),
+      admit: (headers) => {
+        admitted = this.#admitForwarded(socket, peer, headers)
+        return admitted !== undefined
+      },
       upgraded: (stream, { credentials, isRelayed }) => {
+        const { endpoints, settled } = admitted ?? peer
         const client: Client = { connection: undefined, transport: undefined }
         const transport = new SocketTransport(stream, this.#dependencies, this.#facts(endpoints, tls), () => {
           settled()
@@ -345,6 +354,22 @@ export class TcpListener {
         this.#serve(client, transport, socket)
       },
     })
+  }
+
+  /** Replaces a trusted proxy by its client. Closes the socket and returns undefined if the client is at its limit. */
+  #admitForwarded(socket: Socket, peer: AcceptedClient, headers: IncomingHttpHeaders): AcceptedClient | undefined {
+    const proxies = this.spec.webSocket?.proxies
+    if (proxies?.includes(peer.endpoints.peerHost) !== true) return peer
+    // The port stays the proxy's, which tells the connections of one client apart.
+    const endpoints = { ...peer.endpoints, peerHost: proxies.clientOf(peer.endpoints.peerHost, headers) }
+    peer.settled()
+    const settled = this.#dependencies.preLoginLimiter.admit(endpoints.peerHost)
+    if (settled === undefined) {
+      this.#refuse(socket, endpoints)
+      return undefined
+    }
+    socket.once('close', settled)
+    return { endpoints, settled }
   }
 
   #facts(endpoints: Endpoints, tls: TlsFacts | undefined): TransportFacts {

@@ -19,14 +19,16 @@ import {
   NODE_CLOCK,
   openWhenFree,
   queueHandshakes,
+  TrustedProxies,
 } from '@warren/platform'
 import { LineFiles } from '../auditing/line-files.ts'
 import type { AdditionalNodes } from './group/group-ports.ts'
 
 /** As in RabbitMQ, there is one file per hour, named by UTC. */
-function accessLog(directory: string, log: Log): (line: string) => void {
+function accessLog({ httpLogDirectory: directory }: Config, log: Log): { readonly logAccess?: (line: string) => void } {
+  if (directory === undefined) return {}
   const nameOf = (now: Date): string => `access.log.${now.toISOString().slice(0, 13).replace(/[-T]/g, '_')}`
-  return new LineFiles({ directory, log, what: 'HTTP log', nameOf }).write
+  return { logAccess: new LineFiles({ directory, log, what: 'HTTP log', nameOf }).write }
 }
 
 const MANAGEMENT_PORT = 15_672
@@ -74,9 +76,8 @@ export async function openHttpPorts(
   config: Config,
   { node, log, listeners, secret, audited, setupLink, scrapeGroup }: HttpDependencies,
 ): Promise<() => void> {
-  const { httpLogDirectory, https, metricsTls } = config
-  const logAccess = httpLogDirectory === undefined ? undefined : accessLog(httpLogDirectory, log)
-  const common = { node, log, scrapeGroup, ...(logAccess === undefined ? {} : { logAccess }) }
+  const { https, metricsTls } = config
+  const common = { node, log, scrapeGroup, proxies: new TrustedProxies(config), ...accessLog(config, log) }
   const provider =
     config.singleSignOn &&
     new (await import('@warren/auth-backends')).Oauth2Provider(config.singleSignOn, { clock: NODE_CLOCK, log })

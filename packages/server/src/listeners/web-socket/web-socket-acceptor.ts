@@ -1,8 +1,9 @@
 /** Performs the HTTP upgrade of accepted connections. This module and `ws` are loaded only for a WebSocket listener. */
-import { createServer, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, type Server, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
 import { type Credentials, isProxied } from '@warren/auth'
 import type { WebSocketConfig } from '@warren/config'
+import type { TrustedProxies } from '@warren/platform'
 import { WebSocketServer } from 'ws'
 import type { FrameLength } from './frame-lengths.ts'
 import { WebSocketStream } from './web-socket-stream.ts'
@@ -22,6 +23,7 @@ export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   /** A client that offers none of the subprotocols is refused. */
   readonly needsSubprotocol: boolean
   readonly frameLength: FrameLength
+  readonly proxies?: TrustedProxies
   readonly upgradeTimeoutMs: number
   /** The limit on one WebSocket message before the login. */
   readonly loginBytesMax: number
@@ -35,6 +37,8 @@ interface UpgradeFacts {
 }
 
 interface UpgradeCallbacks {
+  /** Called before a valid request is answered. Returns false after it has closed the socket. */
+  readonly admit: (headers: IncomingHttpHeaders) => boolean
   readonly upgraded: (stream: WebSocketStream, facts: UpgradeFacts) => void
   /** Called after the socket has been closed. */
   readonly refused: (reason: string) => void
@@ -71,7 +75,7 @@ export class WebSocketAcceptor {
   }
 
   /** `rest` is the input that was read together with the PROXY header. */
-  accept(socket: Socket, rest: Buffer, { upgraded, refused }: UpgradeCallbacks): void {
+  accept(socket: Socket, rest: Buffer, { admit, upgraded, refused }: UpgradeCallbacks): void {
     const timer = setTimeout(() => {
       socket.destroy()
       refused('WebSocket upgrade timed out')
@@ -79,6 +83,7 @@ export class WebSocketAcceptor {
     socket.once('close', () => clearTimeout(timer))
     socket.on('error', () => undefined) // 'close' follows.
     this.#waiting.set(socket, {
+      admit,
       refused,
       upgraded: (stream, facts) => {
         clearTimeout(timer)
@@ -94,14 +99,18 @@ export class WebSocketAcceptor {
     const { socket } = request
     const refusal = this.#refusalOfSize(request) ?? this.#refusalOfPath(request) ?? this.#refusalOfHeaders(request)
     const callbacks = this.#waiting.get(socket)
-    if (refusal !== undefined) this.#refuse(request, refusal)
-    else if (callbacks !== undefined) {
-      this.#server.handleUpgrade(request, socket, head, (webSocket) => {
-        this.#waiting.delete(socket)
-        const facts = { credentials: basicCredentials(request), isRelayed: this.#isRelayed(request) }
-        callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), facts)
-      })
+    if (refusal !== undefined) {
+      this.#refuse(request, refusal)
+      return
     }
+    if (callbacks === undefined) return
+    const isAdmitted = callbacks.admit(request.headers)
+    if (!isAdmitted) return
+    this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+      this.#waiting.delete(socket)
+      const facts = { credentials: basicCredentials(request), isRelayed: this.#isRelayed(request) }
+      callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), facts)
+    })
   }
 
   /** If the operator has listed origins, the request's origin is one of them, and is trusted. */
