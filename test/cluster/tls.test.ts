@@ -99,7 +99,7 @@ test('a plain node cannot join, and both sides say why', async () => {
   await plain.mustCtl('stop_app')
   const joined = await plain.ctl('join_cluster', `${node(1).name}:${node(1).options.clusterPort}`)
   expect(joined.exitCode).not.toBe(0)
-  expect(joined.stderr).toContain('the node requires TLS, and this side does not use it')
+  expect(joined.stderr).toContain('the node requires a certificate, and this side has none')
   expect(readFileSync(node(1).logFile, 'utf8')).toContain('the other side does not use TLS, and this node requires it')
 })
 

@@ -185,6 +185,7 @@ export const LONG: readonly string[] = [
   'packages/rpc/src/connect/odd-requests.test.ts',
   'packages/rpc/src/lanes/grpc-data-lanes.test.ts',
   'packages/rpc/src/peer-endpoint.test.ts',
+  'packages/rpc/src/tls/cookie-tls.test.ts',
   'packages/rpc/src/tls/tls-endpoint.test.ts',
   'packages/rpc/src/wire/wire.property.test.ts',
   'packages/salvage/src/save-for-salvage.test.ts',

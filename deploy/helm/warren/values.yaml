@@ -50,7 +50,7 @@ tls:
   # Keeps the ports without TLS open.
   plainListeners: false
 
-# TLS between nodes. Stop the cluster (replicas: 0) before you switch it on or off.
+# Certificates between nodes, which otherwise encrypt with the cookie. Stop the cluster (replicas: 0) before you switch.
 interNodeTls:
   enabled: false
   # A Secret with the keys tls.crt, tls.key and ca.crt. The certificate must name every pod, as in warren-0.warren-nodes.

@@ -14,7 +14,7 @@ import {
   formationOf,
   formationRefusalOf,
 } from './cluster/formation-settings.ts'
-import { type INTER_NODE_TLS_SETTINGS, interNodeTlsOf, tlsModeOf } from './cluster/inter-node-tls.ts'
+import { effectiveTlsValues, encryptsInterNode, type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type LogConfig, logConfigOf } from './logging/log-outputs.ts'
 import type { LOG_SETTINGS } from './logging/log-settings.ts'
@@ -133,7 +133,9 @@ export interface Config
   /** Applies without `formation`: the reason why a blank node must not form a cluster of its own. */
   readonly formationRefusal: string | undefined
   readonly targetClusterSize: number
-  /** Undefined: no inter-node TLS. */
+  /** The setting `cluster.encryption`. */
+  readonly encryptsInterNode: boolean
+  /** Undefined: no inter-node certificates. */
   readonly interNodeTls: TlsFiles | undefined
   /** By key, the values that nodes compare. */
   readonly comparedSettings: Readonly<Record<string, string>>
@@ -251,7 +253,7 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     targetClusterSize: values.targetSizeHint ?? 1,
     formation: formationOf(values, nodeName, findings),
     formationRefusal: formationRefusalOf(values, nodeName) ?? dependencies.bitnamiRefusal,
-    comparedSettings: comparedSettingsOf(settingsTable(ownHost), { ...values, tlsMode: tlsModeOf(values) }),
+    comparedSettings: comparedSettingsOf(settingsTable(ownHost), { ...values, ...effectiveTlsValues(values) }),
     interNodeTls: interNodeTlsOf(values, absolute, problems),
     ...ports,
     httpAnswers: Object.freeze(httpAnswersOf(values)),
@@ -310,7 +312,7 @@ export function dataDirectoryOf(values: SettingValues, ownHost: string): string 
   return values.dataDirectory ?? `.warren/${nodeNameOf(values, ownHost)}`
 }
 
-/** The TLS ports, the metrics address, and the listeners and settings of the protocol plugins. */
+/** The TLS ports, the metrics address, inter-node encryption, and the listeners and settings of the protocol plugins. */
 function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDependencies) {
   const notices: string[] = []
   const tls = { ...given, notices }
@@ -327,6 +329,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDe
     protocols: protocolsOf(values),
     certificateClientId: certificateClientIdOf(values),
     metricsHost: metricsHostOf(values, dependencies, notices),
+    encryptsInterNode: encryptsInterNode(values, notices),
     notices,
   }
 }

@@ -123,10 +123,11 @@ function describePorts({ clientTls, https, metricsTls }: Config): readonly Recor
   })
 }
 
-function describeInterNodeTls({ interNodeTls }: Config): Record<string, Json> {
-  if (interNodeTls === undefined) return {}
+function describeInterNodeTls({ interNodeTls, encryptsInterNode }: Config): Record<string, Json> {
+  if (interNodeTls === undefined) return { 'cluster.encryption': encryptsInterNode }
   const { caCertFile, certFile, keyFile, checksHost, mode } = interNodeTls
   return {
+    'cluster.encryption': encryptsInterNode,
     'cluster.ssl_options.cacertfile': caCertFile,
     'cluster.ssl_options.certfile': certFile,
     'cluster.ssl_options.keyfile': keyFile,

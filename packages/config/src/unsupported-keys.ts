@@ -58,7 +58,7 @@ export const HAZARDS: readonly Hazard[] = [
     harmless: /^inet6?_tcp$/,
     applies: ({ interNodeTls }) => interNodeTls === undefined,
     settings: '`-proto_dist inet_tls`, `-ssl_dist_optfile`',
-    consequence: 'leave inter-node traffic unencrypted. Set cluster.ssl_options.cacertfile, certfile and keyfile',
+    consequence: 'accept nodes without a certificate. Set cluster.ssl_options.cacertfile, certfile and keyfile',
   },
   {
     key: /^erl\.-(?:config|args_file)$/,

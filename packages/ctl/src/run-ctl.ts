@@ -4,7 +4,7 @@
  */
 
 import { assertNever } from '@warren/kernel'
-import type { ControlFailure, ExecuteOptions, Json } from '@warren/rpc/client'
+import type { ControlFailure, Json } from '@warren/rpc/client'
 import { listBackupFile, textOutput, withBackupFile } from './backup/backup-transfer.ts'
 import { parseCommandLine } from './command-line/command-line.ts'
 import { completions } from './command-line/completions.ts'
@@ -18,7 +18,15 @@ import { type Ending, showFailure, showMisuse } from './run/command-failure.ts'
 import type { CtlRun } from './run/ctl-run.ts'
 import { withDefinitions } from './run/definitions-transfer.ts'
 import { runDetachCopy } from './run/detach-copy.ts'
-import { clientName, findContact, findUnreachable, limitSeconds, toRequest, withNode } from './run/node-request.ts'
+import {
+  type Contact,
+  clientName,
+  findContact,
+  findUnreachable,
+  limitSeconds,
+  toRequest,
+  withNode,
+} from './run/node-request.ts'
 import { processIdIn, waitForEnd, waitForNode } from './run/node-wait.ts'
 import { askPassword } from './run/password-prompt.ts'
 import { ResultWriter } from './run/result-writer.ts'
@@ -130,7 +138,7 @@ async function runCommand(invocation: Invocation, run: CtlRun): Promise<number> 
     },
   })
   if (!outcome.ok && isDown(outcome.error) && invocation.spec.whileDown?.(invocation) === true) {
-    const isRunning = (node: string) => runs(node, { ...run, cookie: contact.cookie, tls: contact.tls })
+    const isRunning = (node: string) => runs(node, contact, run)
     const exitCode = await runWhileDown(invocation, { ...run, isRunning, banner: () => writer.banner() })
     if (exitCode === 0) writer.risks()
     return exitCode
@@ -170,24 +178,23 @@ async function callerWith(cookie: Uint8Array, run: CtlRun): Promise<CtlProcess> 
   return { clientName: clientName(run), homeDirectory, cookie, localNodes: await run.localNodes() }
 }
 
-/** False also if the member cannot be reached. */
-async function runs(
-  node: string,
-  { cookie, tls, ...run }: CtlRun & { readonly cookie: Uint8Array; readonly tls: ExecuteOptions['tls'] },
-): Promise<boolean> {
+/** False also if the member cannot be reached. A member that answers, but agrees on no TLS, may be running. */
+async function runs(node: string, { cookie, tls, encryption }: Contact, run: CtlRun): Promise<boolean> {
   const location = await run.findNode(node)
   if (!location.ok) return false
   const answer = await run.executeControl({
     address: location.value,
     cookie,
     tls,
+    encryption,
     tlsHost: location.value.tlsHost,
     timeoutMs: PROBE_MS,
     clientName: clientName(run),
     request: { command: 'formation_state', arguments: [], options: {} },
     onRow: () => undefined,
   })
-  return answer.ok && isFacts(answer.value) && answer.value['running'] === true
+  if (!answer.ok) return answer.error.kind === 'tlsMismatch'
+  return isFacts(answer.value) && answer.value['running'] === true
 }
 
 /** A timeout does not prove that the process is down. */

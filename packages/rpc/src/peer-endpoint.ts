@@ -25,7 +25,10 @@ import type { ControlHandler } from './control/control-handler.ts'
 import { ControlService } from './control/control-service.ts'
 import { GrpcControlLanes } from './lanes/grpc-control-lanes.ts'
 import { GrpcDataLanes } from './lanes/grpc-data-lanes.ts'
+import type { Encryption } from './tls/cookie-tls.ts'
 import type { TlsIdentity } from './tls/tls-identity.ts'
+
+export type EncryptionPolicy = (direction: 'incoming' | 'outgoing') => Encryption
 
 interface PeerEndpointOptions {
   /** Undefined listens on every interface, with IPv6 if the system supports it. */
@@ -34,8 +37,10 @@ interface PeerEndpointOptions {
   readonly port: number
   /** A Cookie, whose secret may change later, or the bytes of the cookie file. */
   readonly cookie: Cookie | Uint8Array
-  /** If set, only TLS connections with certificates on both sides are accepted; otherwise only plain ones. */
+  /** Omitted if the node has no certificate. */
   readonly tls?: TlsIdentity | undefined
+  /** Applies to connections without certificates, and is read for each of them. Default: always `required`. */
+  readonly encryption?: EncryptionPolicy
   readonly identity: PeerIdentity
   readonly controlHandler: ControlHandler
   readonly log: Log
@@ -70,7 +75,7 @@ export class PeerEndpoint {
   static async open(options: PeerEndpointOptions): Promise<PeerEndpoint> {
     const log = options.log.scope('cluster')
     const cookie = options.cookie instanceof Cookie ? options.cookie : new Cookie(options.cookie)
-    const { host, port, tls, keepaliveMs } = options
+    const { host, port, tls, keepaliveMs, encryption = () => 'required' } = options
     const service = new ControlService({ handler: options.controlHandler, log })
     // The lanes and the listener read `endpoint` only when a connection is made.
     let endpoint: PeerEndpoint | undefined
@@ -85,7 +90,7 @@ export class PeerEndpoint {
     const patternCheck = new PatternCheck(patterns, log)
     const queue = new DialQueue()
     const lookups = new HostLookups()
-    const probeOptions = () => ({ cookie, tls, self: identity(), lookups })
+    const probeOptions = () => ({ cookie, tls, encryption: encryption('outgoing'), self: identity(), lookups })
     const probe = processProbe(probeOptions)
     const releases = options.releases && new ReleaseCheck(options.releases, probeOptions)
     const checkRelease: CheckRelease | undefined = releases?.check.bind(releases)
@@ -93,7 +98,7 @@ export class PeerEndpoint {
     const check = dialCheckOf(guard, onDuplicate)
     const isSupervised = (peer: PeerIdentity['id']): boolean => controlLanes.listener?.isSupervised?.(peer) === true
     const shared = { cookie, tls, isSupervised, checkRelease, ...(keepaliveMs && { keepaliveMs }) }
-    const dialOptions = (): NodeDialOptions => ({ ...shared, self: identity(), queue, lookups, check })
+    const dialOptions = (): NodeDialOptions => ({ ...shared, ...probeOptions(), queue, check })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({
       dialOptions,
@@ -106,7 +111,17 @@ export class PeerEndpoint {
       routeStream(opened, controlLanes, dataLanes, service)
     }
     const refusal = (purpose: Purpose) => refusalOf(purpose, controlLanes, dataLanes)
-    const listener = await PeerListener.open({ ...shared, host, port, identity, log, refusal, guard, onOpen })
+    const listener = await PeerListener.open({
+      ...shared,
+      encryption: () => encryption('incoming'),
+      host,
+      port,
+      identity,
+      log,
+      refusal,
+      guard,
+      onOpen,
+    })
     endpoint = new PeerEndpoint(listener, controlLanes, dataLanes, options.identity, {
       own: process,
       guard,
@@ -151,6 +166,11 @@ export class PeerEndpoint {
     this.#identity = identity
     this.#controlLanes.reset()
     this.#dataLanes.reset()
+  }
+
+  /** Must be called when `encryption` has become stricter. The peers whose lanes it closes dial again with TLS. */
+  enforceEncryption(): void {
+    this.#listener.enforceEncryption()
   }
 
   /** Closes the port and all connections, including those of running ctl commands. */

@@ -9,7 +9,7 @@ import {
 } from '@warren/cluster'
 import type { Lineage, Log, LogFields, NodeId, NodeName } from '@warren/kernel'
 import type { ControlHandler } from '../src/control/control-handler.ts'
-import { PeerEndpoint, type TlsIdentity } from '../src/index.ts'
+import { type Cookie, type EncryptionPolicy, PeerEndpoint, type TlsIdentity } from '../src/index.ts'
 
 const WAIT_MS = 10_000
 const POLL_MS = 5
@@ -103,7 +103,8 @@ const NO_COMMANDS: ControlHandler = { execute: async () => ({ kind: 'ok' }) }
 export async function openNode(
   name: string,
   options: {
-    readonly cookie?: string
+    readonly cookie?: string | Cookie
+    readonly encryption?: EncryptionPolicy
     readonly port?: number
     readonly incarnation?: number
     readonly id?: string
@@ -123,7 +124,8 @@ export async function openNode(
   const endpoint = await PeerEndpoint.open({
     host: '127.0.0.1',
     port: options.port ?? 0,
-    cookie: Buffer.from(options.cookie ?? 'SECRETCOOKIE'),
+    cookie: typeof options.cookie === 'object' ? options.cookie : Buffer.from(options.cookie ?? 'SECRETCOOKIE'),
+    ...(options.encryption && { encryption: options.encryption }),
     identity,
     controlHandler: options.handler ?? NO_COMMANDS,
     tls: options.tls,

@@ -5,6 +5,7 @@ const DEMOTION_TEST = 'packages/sim/src/rules/demotion.test.ts'
 const PROBE_TEST = 'packages/sim/src/rules/degraded-probe.test.ts'
 const PAUSE_TEST = 'packages/sim/src/disk/disk-pause.test.ts'
 const HEALTH_TEST = 'packages/operations/src/cluster/health.test.ts'
+const ENCRYPTION_TEST = 'packages/rpc/src/tls/cookie-tls.test.ts'
 const START_TEST = 'packages/cluster/src/membership/start-up.test.ts'
 
 export const CLUSTER_FAULTS: readonly PlantedFault[] = [
@@ -116,6 +117,12 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     faulty: 'true',
     test: 'packages/cluster/src/peers/process-exit.test.ts',
   },
+  ...faultsIn('encryption', 'packages/rpc/src/connect/dial-security.ts', ENCRYPTION_TEST, {
+    'falls-back-unasked': ["mayAcceptClear && this.#options.encryption === 'preferred'", 'mayAcceptClear', 'ENCRYPT-1'],
+  }),
+  ...faultsIn('encryption', 'packages/rpc/src/connect/peer-listener.ts', ENCRYPTION_TEST, {
+    'accepts-clear-connections': ["(isExposed && encryption() === 'required')", 'false', 'ENCRYPT-2'],
+  }),
   {
     name: 'cluster/one-way-refusal-counts-as-an-exit',
     file: 'packages/rpc/src/lanes/grpc-control-lanes.ts',

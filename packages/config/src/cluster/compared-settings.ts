@@ -13,6 +13,7 @@ export const COMPARED_KEYS: readonly string[] = [
   'quorum_queue.initial_cluster_size',
   'quorum_queue.continuous_membership_reconciliation.enabled',
   'quorum_queue.continuous_membership_reconciliation.target_group_size',
+  'cluster.encryption',
   'cluster.ssl_options.mode',
   // Limits of the whole cluster
   'vhost_max',

@@ -78,3 +78,17 @@ test('nodes compare the TLS mode that applies', () => {
   const modes = files.map((file) => load(file).config?.comparedSettings['cluster.ssl_options.mode'])
   expect(modes).toEqual(['none', 'require', 'require'])
 })
+
+test.each([
+  ['no setting', '', true, true],
+  ['the mode allow', `${FILES}cluster.ssl_options.mode = allow`, true, true],
+  ['required certificates', FILES, true, false],
+  ['a port on loopback', 'distribution.listener.interface = 127.0.0.1', true, false],
+  ['encryption on', 'cluster.encryption = true', true, false],
+  ['encryption off', 'cluster.encryption = false', false, false],
+])('encryption with the cookie, and the notice of that default, with %s', (_, file, isEncrypted, hasNotice) => {
+  const { encryptsInterNode, comparedSettings, notices } = load(file).config
+  expect(encryptsInterNode).toBe(isEncrypted)
+  expect(comparedSettings['cluster.encryption']).toBe(String(isEncrypted))
+  expect(notices.join().includes('set cluster.encryption = false')).toBe(hasNotice)
+})

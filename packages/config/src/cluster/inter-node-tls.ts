@@ -1,8 +1,13 @@
-/** Inter-node TLS, which is on once its files are configured. The options are named like those of RabbitMQ's `ssl_dist_optfile`. */
+/**
+ * Inter-node TLS. It uses the cookie as its key, or certificates once their files are configured. The options for certificates
+ * are named like those of RabbitMQ's `ssl_dist_optfile`.
+ */
 import { fail, ok } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import { optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, type SettingType, text } from '../values/setting-type.ts'
+
+const LOOPBACK = /^(?:127\.|::1$|localhost$)/
 
 const VERIFY: SettingType<'verify_peer'> = {
   right: 'verify_peer',
@@ -14,18 +19,25 @@ const VERIFY: SettingType<'verify_peer'> = {
 }
 
 export const INTER_NODE_TLS_SETTINGS = {
+  interNodeEncryption: optional({
+    key: 'cluster.encryption',
+    type: BOOLEAN,
+    defaultText: '`true`',
+    text: 'Whether connections between machines that use no certificates are encrypted with TLS 1.3, keyed from the cookie. With `false` the node accepts unencrypted connections, and encrypts its own only for a node that requires it.',
+    environment: ['WARREN_CLUSTER_ENCRYPTION'],
+  }),
   tlsCaCertFile: optional({
     key: 'cluster.ssl_options.cacertfile',
     type: text('a file name', '/etc/warren/ca.pem'),
-    defaultText: 'no inter-node TLS',
-    text: 'The only CA certificates (PEM) that the nodes trust. Setting `cacertfile`, `certfile` and `keyfile` makes TLS mandatory for other nodes and ctl; set all three or none.',
+    defaultText: 'no certificates',
+    text: 'The only CA certificates (PEM) that the nodes trust. Setting `cacertfile`, `certfile` and `keyfile` makes certificates mandatory for other nodes and ctl; set all three or none.',
     flag: '--cluster-tls-cacertfile <file>',
     environment: ['WARREN_CLUSTER_TLS_CACERTFILE'],
   }),
   tlsCertFile: optional({
     key: 'cluster.ssl_options.certfile',
     type: text('a file name', '/etc/warren/node.pem'),
-    defaultText: 'no inter-node TLS',
+    defaultText: 'no certificates',
     text: "This node's certificate (PEM), followed by any intermediate certificates. Its subjectAltName must contain the host of the node name. An extendedKeyUsage must have both serverAuth and clientAuth.",
     flag: '--cluster-tls-certfile <file>',
     environment: ['WARREN_CLUSTER_TLS_CERTFILE'],
@@ -33,7 +45,7 @@ export const INTER_NODE_TLS_SETTINGS = {
   tlsKeyFile: optional({
     key: 'cluster.ssl_options.keyfile',
     type: text('a file name', '/etc/warren/node-key.pem'),
-    defaultText: 'no inter-node TLS',
+    defaultText: 'no certificates',
     text: "Private key (PEM) of this node's certificate.",
     flag: '--cluster-tls-keyfile <file>',
     environment: ['WARREN_CLUSTER_TLS_KEYFILE'],
@@ -49,7 +61,7 @@ export const INTER_NODE_TLS_SETTINGS = {
     key: 'cluster.ssl_options.mode',
     type: oneOf({ require: 'require', prefer: 'prefer', allow: 'allow' }, 'require'),
     defaultText: '`require` if the files are set',
-    text: 'For switching inter-node TLS on or off node by node. With `allow` and `prefer` the node also accepts unencrypted connections that know the cookie. With `allow` its own connections are unencrypted.',
+    text: 'For switching to or from certificates node by node. With `allow` and `prefer` the node also accepts connections that have only the cookie. With `allow` its own connections use only the cookie.',
   }),
   tlsVerify: single({
     key: 'cluster.ssl_options.verify',
@@ -67,12 +79,26 @@ export const INTER_NODE_TLS_SETTINGS = {
 
 type TlsValues = ValuesOf<typeof INTER_NODE_TLS_SETTINGS>
 
-/** The mode that applies, or undefined if TLS is off. */
-export function tlsModeOf({ tlsCertFile, tlsMode = 'require' }: TlsValues): TlsFiles['mode'] {
-  return tlsCertFile === undefined ? undefined : tlsMode
+/** The values that apply, for settings whose default depends on others. There is no mode without certificates. */
+export function effectiveTlsValues({ tlsCertFile, tlsMode = 'require', interNodeEncryption = true }: TlsValues) {
+  return { tlsMode: tlsCertFile === undefined ? undefined : tlsMode, interNodeEncryption }
 }
 
-/** Returns undefined if TLS is off. `absolute` resolves a relative path. */
+/** Adds a notice if the default changes how other machines reach the node. */
+export function encryptsInterNode(
+  values: TlsValues & { readonly clusterHost: string | undefined },
+  notices: string[],
+): boolean {
+  if (values.interNodeEncryption !== undefined) return values.interNodeEncryption
+  if (effectiveTlsValues(values).tlsMode !== 'require' && !LOOPBACK.test(values.clusterHost ?? ''))
+    notices.push(
+      'connections from other machines to the inter-node port are encrypted with the cookie. Once all feature flags are enabled, ' +
+        'ctl of Warren 0.7 on another machine is refused. To allow unencrypted connections, set cluster.encryption = false',
+    )
+  return true
+}
+
+/** Returns undefined without certificates. `absolute` resolves a relative path. */
 export function interNodeTlsOf(
   values: TlsValues,
   absolute: (file: string) => string,

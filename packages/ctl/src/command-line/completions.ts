@@ -18,6 +18,7 @@ const GENERAL_OPTIONS: ReadonlyMap<string, boolean> = new Map([
   ['--tls-cacertfile', true],
   ['--tls-certfile', true],
   ['--tls-keyfile', true],
+  ['--allow-unencrypted', false],
   ['--longnames', false],
   ['--quiet', false],
   ['--silent', false],

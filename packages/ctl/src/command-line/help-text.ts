@@ -26,11 +26,14 @@ short            | long          | description
                  | --cookie-file | file with the Erlang cookie;
                                  | default: .erlang.cookie in the home directory
                  | --tls-cacertfile, --tls-certfile, --tls-keyfile
-                                 | for nodes that use TLS: CA certificates, client
+                                 | for nodes with certificates: CA certificates, client
                                  | certificate and key; default: the files of the node,
                                  | when it runs on this machine
                  | --no-tls-hostname-check
                                  | skip hostname verification
+                 | --allow-unencrypted
+                                 | allow an unencrypted connection to Warren 0.7
+                                 | on another machine
 `
 
 export function generalHelp(style: TextStyle, program: Program = 'ctl'): string {

@@ -27,7 +27,7 @@ const VARIABLES = {
 const PASSWORD_VARIABLE = 'WARREN_CLUSTER_TLS_PASSWORD'
 const VERIFY_VARIABLE = 'WARREN_CLUSTER_TLS_VERIFY_HOSTNAME'
 
-/** Undefined means a connection without TLS. Fails with a message for the user. */
+/** Undefined means a connection without certificates. Fails with a message for the user. */
 export function findTls({ options, environment, location }: TlsSources): Result<TlsIdentity | undefined, string> {
   const given = givenFiles(options, environment)
   if (!given.ok) return given

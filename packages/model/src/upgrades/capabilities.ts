@@ -29,6 +29,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'After a node has changed its type, its queues regain their declared size, even after delete_member.',
   },
+  requiredEncryption: {
+    flag: WARREN_0_8,
+    without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

@@ -4,6 +4,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
 import { SILENT_LOG } from '@warren/kernel'
+import { PeerTlsAcceptor } from '@warren/rpc'
 import { Authority } from '@warren/testkit/certificates'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { watchInterNodeCertificate } from './inter-node-certificate.ts'
@@ -36,7 +37,7 @@ async function openNode(own: Name, ...trusted: Name[]) {
   const log = { ...SILENT_LOG, error: (_text, fields) => void errors.push(fields.reason) }
   const watch = watchInterNodeCertificate({ ...files, checksHost: true }, { ownHost: 'localhost', log }).value
   const onSecure = (socket) => socket.end('welcome')
-  const acceptor = watch.identity.acceptor({ onSecure, onRefused() {}, onAbandoned() {} })
+  const acceptor = new PeerTlsAcceptor({ tls: watch.identity, onSecure, onRefused() {}, onAbandoned() {} })
   const server = createServer((socket) => acceptor.accept(socket.on('error', () => {})))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => {

@@ -14,6 +14,8 @@ import {
 
 type ProofRole = 'dialer' | 'listener'
 
+export const COOKIE_MISMATCH_TEXT = 'cookie mismatch'
+
 const CIPHER = 'aes-256-gcm'
 const KEY_BYTES = 32
 const NONCE_BYTES = 12
@@ -34,6 +36,11 @@ export class Cookie {
 
   get secret(): Uint8Array {
     return this.#secret
+  }
+
+  /** The current secret, and during a rotation the other one. */
+  get acceptedSecrets(): readonly Uint8Array[] {
+    return this.#other === undefined ? [this.#secret] : [this.#secret, this.#other]
   }
 
   /** The hash that `erlang_cookie_hash` prints. */
@@ -84,7 +91,7 @@ export class Cookie {
     const bytes = Buffer.from(sealed, 'base64')
     const [nonce, tag] = [bytes.subarray(0, NONCE_BYTES), bytes.subarray(NONCE_BYTES, NONCE_BYTES + TAG_BYTES)]
     if (tag.length < TAG_BYTES) return undefined
-    for (const secret of this.#taken()) {
+    for (const secret of this.acceptedSecrets) {
       const decipher = createDecipheriv(CIPHER, sealingKey(secret), nonce, { authTagLength: TAG_BYTES }).setAuthTag(tag)
       try {
         return Buffer.concat([decipher.update(bytes.subarray(NONCE_BYTES + TAG_BYTES)), decipher.final()])
@@ -95,12 +102,8 @@ export class Cookie {
     return undefined
   }
 
-  #taken(): readonly Uint8Array[] {
-    return this.#other === undefined ? [this.#secret] : [this.#secret, this.#other]
-  }
-
   #provenBy(proof: Uint8Array, role: ProofRole, hello: Uint8Array, challenge: Uint8Array): Uint8Array | undefined {
-    return this.#taken().find((secret) => {
+    return this.acceptedSecrets.find((secret) => {
       const expected = proofBy(secret, role, hello, challenge)
       return proof.length === expected.length && timingSafeEqual(proof, expected)
     })

@@ -11,7 +11,7 @@
 import type { DuplicateRefusal, PeerIdentity } from '@warren/cluster'
 import { fail, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/peer.js'
-import type { Cookie } from './cookie.ts'
+import { COOKIE_MISMATCH_TEXT, type Cookie } from './cookie.ts'
 
 /**
  * The version is raised only for changes that the other end cannot skip, unlike unknown fields and message kinds. A
@@ -31,7 +31,6 @@ export type HandshakeError =
   | { readonly kind: 'wrongNode'; readonly text: string }
   | { readonly kind: 'malformed'; readonly text: string }
 
-const COOKIE_MISMATCH_TEXT = 'cookie mismatch'
 const SAME_VERSION_TEXT =
   'they cannot be in one cluster. Stop all nodes, then start all of them with the same version of Warren; their data stays'
 const NONCE_BYTES = 32

@@ -6,6 +6,7 @@ import type { ControlRequest, Json, UsageReason } from '../control/control-handl
 import { DataChannel } from '../control/data-channel.ts'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
+import type { Encryption } from '../tls/cookie-tls.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { status } from '../wire/grpc-status.ts'
 
@@ -36,8 +37,10 @@ export type ControlFailure =
 export interface ExecuteOptions {
   readonly address: { readonly host: string; readonly port: number; readonly expectedName?: string | undefined }
   readonly cookie: Uint8Array
-  /** Omitted for a plain connection. */
+  /** Omitted if this side has no certificate. */
   readonly tls?: TlsIdentity | undefined
+  /** Applies without a certificate. Default: `required`. */
+  readonly encryption?: Encryption | undefined
   /** The host name that the node's certificate must match. Default: the host of `address`. */
   readonly tlsHost?: string | undefined
   /** The client's name in the node's log, such as `ctl-4711@host`. */
@@ -81,6 +84,7 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
       purpose: 'ctl',
       cookie: new Cookie(options.cookie),
       tls: options.tls,
+      encryption: options.encryption,
       tlsHost: options.tlsHost,
       self: { id: '' as NodeId, name: options.clientName as NodeName, incarnation: 0 },
       timeoutMs: Math.min(CONNECT_MS, options.timeoutMs),

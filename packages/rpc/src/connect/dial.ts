@@ -1,17 +1,18 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
-import type { LookupFunction } from 'node:net'
+import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net'
 import type { DuplicateRefusal, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
 import { DialerHandshake, type HandshakeError, type Purpose, streamId } from '../auth/handshake.ts'
 import type { ByteStream, StreamEnd } from '../streams/byte-stream.ts'
 import type { CallOptions } from '../streams/call-stream.ts'
-import { LaneStream } from '../streams/lane-stream.ts'
+import { LaneStream, textOf } from '../streams/lane-stream.ts'
+import type { Encryption } from '../tls/cookie-tls.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
-import { tlsDialText } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import type { DialQueue } from './dial-queue.ts'
+import { DialSecurity, type Transport } from './dial-security.ts'
 import type { HostLookups } from './host-lookups.ts'
 import { connectSession } from './http2-connect.ts'
 
@@ -57,7 +58,16 @@ export type CheckRelease = (
 /** The options that all dials of one node share. */
 export type NodeDialOptions = Pick<
   DialOptions,
-  'cookie' | 'tls' | 'self' | 'keepaliveMs' | 'isSupervised' | 'queue' | 'lookups' | 'check' | 'checkRelease'
+  | 'cookie'
+  | 'tls'
+  | 'encryption'
+  | 'self'
+  | 'keepaliveMs'
+  | 'isSupervised'
+  | 'queue'
+  | 'lookups'
+  | 'check'
+  | 'checkRelease'
 >
 
 export interface DialOptions {
@@ -65,8 +75,10 @@ export interface DialOptions {
   readonly path: string
   readonly purpose: Purpose
   readonly cookie: Cookie
-  /** Omitted for a plain connection. */
+  /** Omitted if this side has no certificate. */
   readonly tls?: TlsIdentity | undefined
+  /** Applies without a certificate. Default: `required`. */
+  readonly encryption?: Encryption | undefined
   /** The host name that the certificate must match. Default: the host of `address`. */
   readonly tlsHost?: string | undefined
   readonly self: PeerIdentity
@@ -125,8 +137,7 @@ export function dial(options: DialOptions): Dialing {
   }
 }
 
-function dialNow(given: DialOptions): Dialing {
-  const options = given.tls?.mode === 'allow' ? { ...given, tls: undefined } : given
+function dialNow(options: DialOptions): Dialing {
   const { purpose, cookie, self, expectedId, timeoutMs, lookups, listener } = options
   const nonce = randomBytes(32)
   const handshake = new DialerHandshake({ cookie, purpose, self, nonce, ...(expectedId && { expectedId }) })
@@ -135,7 +146,7 @@ function dialNow(given: DialOptions): Dialing {
     if (isOver) return
     isOver = true
     clearTimeout(timer)
-    stream.abort(status.CANCELLED, 'given up')
+    connection.cancel()
     options.check?.onFailed(error, expectedId)
     listener.onFailed(error)
   }
@@ -154,7 +165,7 @@ function dialNow(given: DialOptions): Dialing {
   }
 
   // The release is checked before the proof, so that a refused peer never takes the stream for open (VERSIONS-1).
-  const prove = (claimed: PeerIdentity, proof: Buffer): void => {
+  const prove = (stream: ByteStream, claimed: PeerIdentity, proof: Buffer): void => {
     const checked = (refusal: ReleaseRefusal | undefined): void => {
       if (refusal !== undefined) fail(refusal)
       else if (!isOver) stream.send(proof)
@@ -163,33 +174,30 @@ function dialNow(given: DialOptions): Dialing {
     else options.checkRelease(claimed, options, checked)
   }
 
-  const stream = open(options, lookups && lookup)
-  if (timer === undefined) awaitAnswer() // No lookup is under way.
-  stream.listener = {
-    onMessage(message) {
-      if (isOver) return
-      const step = handshake.step(message)
-      if (!step.ok) return fail(step.error)
-      if (step.value.kind === 'send') return prove(step.value.claimed, step.value.message)
-      if (step.value.kind === 'duplicate') return fail(step.value)
-      const { peer } = step.value
-      if (!isExpected(peer.name, options.address))
-        return fail({ kind: 'otherNode', text: `a different node is listening at that address: ${peer.name}` })
-      const refusal = purpose === 'ask' ? undefined : options.check?.checkLane(peer)
-      if (refusal !== undefined) return fail(refusal)
-      isOver = true
-      clearTimeout(timer)
-      listener.onOpen(stream, peer, streamId(nonce))
-    },
-    onEnd: (end) => fail(dialErrorOf(end, options.tls)),
+  const onMessage: Opening['onMessage'] = (stream, message) => {
+    if (isOver) return
+    const step = handshake.step(message)
+    if (!step.ok) return fail(step.error)
+    if (step.value.kind === 'send') return prove(stream, step.value.claimed, step.value.message)
+    if (step.value.kind === 'duplicate') return fail(step.value)
+    const { peer } = step.value
+    if (!isExpected(peer.name, options.address))
+      return fail({ kind: 'otherNode', text: `a different node is listening at that address: ${peer.name}` })
+    const refusal = purpose === 'ask' ? undefined : options.check?.checkLane(peer)
+    if (refusal !== undefined) return fail(refusal)
+    isOver = true
+    clearTimeout(timer)
+    listener.onOpen(stream, peer, streamId(nonce))
   }
-  stream.send(handshake.hello)
+
+  const connection = open(options, { lookup: lookups && lookup, hello: handshake.hello, onMessage, onFailed: fail })
+  if (timer === undefined) awaitAnswer() // No lookup is under way.
   return {
     cancel() {
       if (isOver) return
       isOver = true
       clearTimeout(timer)
-      stream.abort(status.CANCELLED, 'given up')
+      connection.cancel()
     },
   }
 }
@@ -199,20 +207,77 @@ function isExpected(name: string, { expectedName = name }: PeerAddress): boolean
   return expectedName.endsWith('@') ? name.startsWith(expectedName) : name === expectedName
 }
 
-function open(options: DialOptions, lookup: LookupFunction | undefined): ByteStream {
-  const { address, path, purpose, tls, tlsHost, messageBytesMax, expectedId } = options
-  const connection = { address, tls, tlsHost, keepaliveMs: keepaliveOf(purpose, options.keepaliveMs) }
-  if (options.openCall !== undefined) return options.openCall({ ...connection, path, messageBytesMax })
-  const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
-  const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
-  const session = connectSession({ ...connection, isSupervised, lookup, onConnect: options.onConnect })
-  return new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
+interface Opening {
+  readonly lookup: LookupFunction | undefined
+  readonly hello: Buffer
+  readonly onMessage: (stream: ByteStream, message: Buffer) => void
+  readonly onFailed: (error: DialError) => void
 }
 
-function dialErrorOf(end: StreamEnd, tls: TlsIdentity | undefined): DialError {
-  const tlsText = tlsDialText(end, tls)
-  if (tlsText !== undefined) return { kind: 'tlsMismatch', text: tlsText }
-  const { code, text } = end
+/** Connects and sends the hello. If the other side refuses the connection's security, it may do both once more. */
+function open(options: DialOptions, { lookup, hello, onMessage, onFailed }: Opening): Dialing {
+  const { cookie, tls, tlsHost: host = options.address.host, encryption = 'required' } = options
+  let isCancelled = false
+  const attempt = (alternative?: Transport): Dialing => {
+    const security = new DialSecurity({ cookie, tls, host, encryption, alternative })
+    const onEnd = (end: StreamEnd): void => {
+      if (isCancelled) return
+      const next = security.alternativeAfter(end)
+      if (next === undefined) onFailed(security.errorOf(end) ?? dialErrorOf(end))
+      else current = attempt(next)
+    }
+    const onStream = (stream: ByteStream): void => {
+      stream.listener = { onMessage: (message) => onMessage(stream, message), onEnd }
+      stream.send(hello)
+    }
+    return connect(options, { security, lookup, onStream, onUnconnected: onEnd })
+  }
+
+  let current = attempt()
+  return {
+    cancel() {
+      isCancelled = true
+      current.cancel()
+    },
+  }
+}
+
+interface Connecting {
+  readonly security: DialSecurity
+  readonly lookup: LookupFunction | undefined
+  readonly onStream: (stream: ByteStream) => void
+  /** The TCP connection has failed, and no stream follows. */
+  readonly onUnconnected: (end: StreamEnd) => void
+}
+
+/** Opens one connection with one stream. Its security depends on the address that TCP has connected to. */
+function connect(options: DialOptions, { security, lookup, onStream, onUnconnected }: Connecting): Dialing {
+  const { address, path, purpose, messageBytesMax, expectedId } = options
+  const keepaliveMs = keepaliveOf(purpose, options.keepaliveMs)
+  if (options.openCall !== undefined) {
+    const secure = (tcp: Socket): Socket => security.secure(tcp)
+    const call = options.openCall({ address, path, messageBytesMax, keepaliveMs, secure })
+    onStream(call)
+    return { cancel: () => call.abort(status.CANCELLED, 'given up') }
+  }
+
+  let lane: LaneStream | undefined
+  const socket = connectTcp({ host: address.host, port: address.clusterPort, lookup, noDelay: true })
+  socket.on('error', (error) => {
+    if (lane === undefined) onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) })
+  })
+  socket.once('connect', () => {
+    const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
+    const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
+    const session = connectSession(security.secure(socket), keepaliveMs, isSupervised)
+    lane = new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
+    options.onConnect?.()
+    onStream(lane)
+  })
+  return { cancel: () => (lane === undefined ? socket.destroy() : lane.abort()) }
+}
+
+function dialErrorOf({ code, text }: StreamEnd): DialError {
   switch (code) {
     case status.UNAUTHENTICATED:
       return { kind: 'cookieMismatch', text }

@@ -1,5 +1,5 @@
 /** Our server and our lanes against gRPC's own library at the other end: what is on the wire is gRPC. */
-import { connect, createServer, type Server as NetServer, type Socket } from 'node:net'
+import { connect, connect as connectTcp, createServer, type Server as NetServer, type Socket } from 'node:net'
 import {
   Client,
   type ClientDuplexStream,
@@ -103,7 +103,7 @@ function ourStream(
   port: number,
   keepaliveMs = LONG_KEEPALIVE_MS,
 ): { readonly stream: LaneStream; readonly received: Ended } {
-  const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs })
+  const session = connectSession(connectTcp(port, '127.0.0.1'), keepaliveMs)
   const stream = new LaneStream(session, {
     host: '127.0.0.1',
     path: PATH,
@@ -185,7 +185,7 @@ test('a method that nobody has is unimplemented, and what is no gRPC is told so 
   const { received } = theirCall(port, '/test.Test/Other')
   await until(() => received.end !== undefined, 'the status')
   expect(received.end?.code).toBe(status.UNIMPLEMENTED)
-  const session = connectSession({ address: { host: '127.0.0.1', clusterPort: port }, keepaliveMs: LONG_KEEPALIVE_MS })
+  const session = connectSession(connectTcp(port, '127.0.0.1'), LONG_KEEPALIVE_MS)
   closing.push(() => session.destroy())
   const request = session.request({ ':path': PATH })
   let httpStatus: number | undefined

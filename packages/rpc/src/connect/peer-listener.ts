@@ -1,6 +1,8 @@
 /**
  * The inter-node port: accepts connections, authenticates their streams with the cookie, and dispatches them by
  * purpose.
+ *
+ * ENCRYPT-2 With `required`, no unencrypted connection from another machine reaches HTTP/2.
  */
 import { randomBytes } from 'node:crypto'
 import { createServer, type Server as NetServer, type Socket } from 'node:net'
@@ -17,8 +19,11 @@ import {
 } from '../auth/handshake.ts'
 import { type ByteStream, CONTROL_PATH, DATA_PATH, EXECUTE_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import type { ServerStream } from '../streams/server-stream.ts'
+import type { Encryption } from '../tls/cookie-tls.ts'
+import { PeerTlsAcceptor } from '../tls/peer-tls-acceptor.ts'
+import { isSameMachine } from '../tls/same-machine.ts'
 import type { TlsIdentity } from '../tls/tls-identity.ts'
-import { ENDED_HANDSHAKE_TEXT, NO_TLS_TEXT, UNWANTED_TLS_TEXT } from '../tls/tls-texts.ts'
+import { ENDED_HANDSHAKE_TEXT, NO_TLS_TEXT } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import { ConnectionGate } from './connection-gate.ts'
 import { type CheckRelease, keepaliveOf, statusOf } from './dial.ts'
@@ -38,8 +43,10 @@ interface PeerListenerOptions {
   /** With 0, the system chooses a port. */
   readonly port: number
   readonly cookie: Cookie
-  /** If omitted, only plain connections are accepted. */
+  /** In the mode `require`, only dialers with a certificate are accepted. */
   readonly tls?: TlsIdentity | undefined
+  /** Applies to dialers without a certificate, and is read for each connection. */
+  readonly encryption: () => Encryption
   readonly identity: () => PeerIdentity
   readonly log: Log
   /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
@@ -66,22 +73,27 @@ const STREAMS_PER_CONNECTION_MAX = 16
 const REJECTED_NAMES_MAX = 100
 const TEXT_LENGTH_MAX = 300
 const REJECTED_AGAIN_MS = 600_000 // A peer that keeps trying is logged again after this time.
+const UNTIL_FLAG_TEXT = "the cluster requires encryption only after 'ctl enable_feature_flag all'"
 
 export class PeerListener {
   readonly #options: PeerListenerOptions
   readonly #net: NetServer
+  readonly #server: GrpcServer
+  readonly #acceptor: PeerTlsAcceptor
+  /** The unencrypted connections from other machines, by address, except those of ctl. */
+  readonly #unencrypted = new Map<string, Socket>()
   readonly #gate = new ConnectionGate({ unprovenMax: UNPROVEN_MAX, unprovenMs: HANDSHAKE_MS })
   #unprovenStreams = 0
   /**
    * Peers that were refused for their cookie or release, and have opened no stream since. Each change is logged, not each retry.
    */
   readonly #rejected = new Set<string>()
-  /** When a failed TLS handshake was last logged, by address and reason. */
-  readonly #refusedAtMs = new Map<string, number>()
+  /** When a refused or unencrypted connection was last logged, by address and reason. */
+  readonly #loggedAtMs = new Map<string, number>()
 
   private constructor(options: PeerListenerOptions) {
     this.#options = options
-    const server = new GrpcServer({
+    this.#server = new GrpcServer({
       messageBytesMax: HELLO_BYTES_MAX,
       streamsPerConnectionMax: STREAMS_PER_CONNECTION_MAX,
       methods: {
@@ -90,23 +102,24 @@ export class PeerListener {
         [EXECUTE_PATH]: (stream) => this.#accept(stream, ['ctl']),
       },
     })
-    const take = (socket: Socket) => server.take(socket)
+    const { tls, cookie, log } = options
     // TLS is terminated before HTTP/2, so that the log can say who was refused and why.
-    const acceptor = options.tls?.acceptor({
-      onSecure: take,
+    this.#acceptor = new PeerTlsAcceptor({
+      tls,
+      cookie: tls?.mode === 'require' ? undefined : cookie,
+      onSecure: (socket) => this.#server.take(socket),
       onRefused: (address, reason) => this.#refused(address, reason),
       onAbandoned: (address) => this.#abandoned(address),
     })
-    const isTls = acceptor !== undefined
-    const mode = options.tls?.mode
-    const takers = { takeTls: acceptor?.accept, takePlain: mode === 'require' ? undefined : take }
-    if (isTls && mode !== 'require')
-      options.log.warn('the inter-node port also accepts unencrypted connections', { 'cluster.ssl_options.mode': mode })
+    if (tls !== undefined && tls.mode !== 'require')
+      log.warn('the inter-node port also accepts connections without a certificate', {
+        'cluster.ssl_options.mode': tls.mode,
+      })
     this.#net = createServer({ noDelay: true }, (socket: Socket) => {
       if (!this.#gate.admit(socket)) return
-      const address = `${socket.remoteAddress}:${socket.remotePort}`
-      const refuse = () => this.#refused(address, isTls ? NO_TLS_TEXT : UNWANTED_TLS_TEXT)
-      peekFirstBytes(socket, { ...takers, refuse })
+      // A connection that was reset while this process was blocked has no address, but may still have data.
+      if (socket.remoteAddress === undefined) socket.destroy()
+      else socket.once('data', (bytes: Buffer) => this.#dispatch(socket, bytes))
     })
   }
 
@@ -134,10 +147,40 @@ export class PeerListener {
     return this.#gate.connections
   }
 
+  /** Closes the connections of other nodes that `encryption` no longer allows. A running command of ctl may finish. */
+  enforceEncryption(): void {
+    if (this.#options.encryption() === 'required') for (const socket of this.#unencrypted.values()) socket.destroy()
+  }
+
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#net.close(() => resolve()))
     this.#gate.closeAll()
     await closed
+  }
+
+  /** Tells TLS from unencrypted connections by the first byte, and passes the socket on as if nothing had been read. */
+  #dispatch(socket: Socket, firstBytes: Buffer): void {
+    const { tls, encryption, log } = this.#options
+    const address = `${socket.remoteAddress}:${socket.remotePort}`
+    const isTls = firstBytes[0] === TLS_HANDSHAKE
+    const isExposed = !isTls && !isSameMachine(socket)
+    const isRefused = !isTls && (tls?.mode === 'require' || (isExposed && encryption() === 'required'))
+    if (isRefused) {
+      this.#refused(address, NO_TLS_TEXT)
+      socket.on('data', () => undefined) // Unread bytes would make the system send a reset, and the refusal be lost.
+      socket.end(HTTP2_REFUSAL)
+      return
+    }
+
+    if (isExposed) {
+      this.#unencrypted.set(address, socket)
+      socket.once('close', () => this.#unencrypted.delete(address))
+      if (encryption() === 'preferred' && this.#isDueForLog(address, UNTIL_FLAG_TEXT))
+        log.warn('unencrypted inter-node connection accepted', { address, reason: UNTIL_FLAG_TEXT })
+    }
+    socket.pause().unshift(firstBytes)
+    if (isTls) this.#acceptor.accept(socket)
+    else this.#server.take(socket)
   }
 
   #accept(stream: ServerStream, purposes: readonly Purpose[]): void {
@@ -191,7 +234,10 @@ export class PeerListener {
     const intervalMs = purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
     stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
-    if (purpose === 'ctl') this.#options.guard.probedBy({ peer, source })
+    if (purpose === 'ctl') {
+      this.#unencrypted.delete(stream.remoteAddress)
+      this.#options.guard.probedBy({ peer, source })
+    }
     if (purpose === 'ctl' || this.#options.refusal(purpose) !== undefined) {
       this.#respond(stream, opened, undefined)
       return
@@ -242,27 +288,26 @@ export class PeerListener {
   }
 
   #refused(address: string, reason: string): void {
-    if (this.#wasLoggedRecently(address, reason)) return
-    this.#recordLogged(address, reason)
+    if (!this.#isDueForLog(address, reason)) return
     this.#options.log.error('inter-node connection rejected', { address, reason: printable(reason) })
   }
 
   /** When a link heals, the attempts that the peers gave up during the outage still arrive. They are no error. */
   #abandoned(address: string): void {
     const reason = ENDED_HANDSHAKE_TEXT
-    if (this.#wasLoggedRecently(address, reason)) return
-    this.#recordLogged(address, reason)
+    if (!this.#isDueForLog(address, reason)) return
     this.#options.log.info('inter-node connection closed during the TLS handshake', { address, reason })
   }
 
-  #wasLoggedRecently(address: string, reason: string): boolean {
-    const beforeMs = this.#refusedAtMs.get(failureKey(address, reason))
-    return beforeMs !== undefined && performance.now() - beforeMs < REJECTED_AGAIN_MS
-  }
+  /** True at most once in ten minutes for each host and reason. The caller must then log the event. */
+  #isDueForLog(address: string, reason: string): boolean {
+    const key = failureKey(address, reason)
+    const beforeMs = this.#loggedAtMs.get(key)
+    if (beforeMs !== undefined && performance.now() - beforeMs < REJECTED_AGAIN_MS) return false
 
-  #recordLogged(address: string, reason: string): void {
-    if (this.#refusedAtMs.size >= REJECTED_NAMES_MAX) this.#refusedAtMs.clear()
-    this.#refusedAtMs.set(failureKey(address, reason), performance.now())
+    if (this.#loggedAtMs.size >= REJECTED_NAMES_MAX) this.#loggedAtMs.clear()
+    this.#loggedAtMs.set(key, performance.now())
+    return true
   }
 
   #reject(stream: ServerStream, error: HandshakeError, claimedName: string | undefined): void {
@@ -292,37 +337,8 @@ function printable(text: string): string {
 
 const TLS_HANDSHAKE = 0x16 // RFC 8446 §5.1: the content type of a ClientHello's record. HTTP/2 begins with a P.
 
-/** TLS 1.0 record, fatal alert protocol_version (RFC 8446 §6): all versions of TLS read it as a refusal. */
-const TLS_REFUSAL = Buffer.from([0x15, 3, 1, 0, 2, 2, 70])
-
 /** Empty SETTINGS, then GOAWAY with INADEQUATE_SECURITY (RFC 9113 §6.5, §6.8, §7). */
 const HTTP2_REFUSAL = Buffer.concat([
   Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
   Buffer.from([0, 0, 8, 7, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x0c]),
 ])
-
-type Take = (socket: Socket) => void
-
-/**
- * Tells TLS from plain connections by the first byte. Passes the socket on as if nothing had been read, or calls
- * `refuse` if the connection is of the wrong kind, in which case the peer gets a refusal in its own protocol.
- */
-function peekFirstBytes(
-  socket: Socket,
-  options: { readonly takeTls: Take | undefined; readonly takePlain: Take | undefined; readonly refuse: () => void },
-): void {
-  socket.once('data', (bytes: Buffer) => {
-    socket.pause()
-    const isTls = bytes[0] === TLS_HANDSHAKE
-    const take = isTls ? options.takeTls : options.takePlain
-    if (take !== undefined) {
-      socket.unshift(bytes)
-      take(socket)
-      return
-    }
-    options.refuse()
-    socket.on('data', () => undefined) // Unread bytes would make the system send a reset, and the refusal be lost.
-    socket.resume()
-    socket.end(isTls ? TLS_REFUSAL : HTTP2_REFUSAL)
-  })
-}

@@ -21,7 +21,7 @@ export interface Releases {
   readonly oldest: string
 }
 
-type ProbeOptions = Pick<DialOptions, 'cookie' | 'tls' | 'self' | 'lookups'>
+type ProbeOptions = Pick<DialOptions, 'cookie' | 'tls' | 'encryption' | 'self' | 'lookups'>
 type Target = Pick<DialOptions, 'address' | 'tlsHost'>
 type Answer = { readonly peer: PeerIdentity; readonly release: string }
 

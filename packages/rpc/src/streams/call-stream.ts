@@ -1,4 +1,6 @@
 /** A `ByteStream` on a grpc-js call, for one command of ctl. Streams between nodes use lane-stream.ts. */
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
 import {
   type ChannelCredentials,
   type ChannelOptions,
@@ -8,11 +10,11 @@ import {
   type StatusObject,
 } from '@grpc/grpc-js'
 import type { PeerAddress } from '@warren/cluster'
-import { HANDSHAKE_MS, type TlsDialOptions, type TlsIdentity } from '../tls/tls-identity.ts'
 import type { ByteStream, ByteStreamListener } from './byte-stream.ts'
 
 /** With the default window, a backup would wait for a round trip every 64 KiB. */
 const WINDOW_BYTES = 4 * 1024 * 1024
+const HANDSHAKE_MS = 5000 // The same as the listener's handshake timeout.
 
 const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1, // Otherwise streams to one address would share a connection.
@@ -27,8 +29,8 @@ const CHANNEL_OPTIONS: ChannelOptions = {
 export interface CallOptions {
   readonly address: PeerAddress
   readonly path: string
-  readonly tls: TlsIdentity | undefined
-  readonly tlsHost: string | undefined
+  /** See `DialSecurity`. */
+  readonly secure: (socket: Socket) => Socket
   readonly messageBytesMax: number
   readonly keepaliveMs: number
 }
@@ -39,16 +41,13 @@ export class CallStream implements ByteStream {
   readonly #call: ClientDuplexStream<Buffer, Buffer>
   #isOver = false
 
-  constructor({ address, path, tls: identity, tlsHost, messageBytesMax, keepaliveMs }: CallOptions) {
-    const tls = identity?.dialOptions(tlsHost ?? address.host)
-    const client = new Client(target(address), tls === undefined ? credentials.createInsecure() : withDeadline(tls), {
+  constructor({ address, path, secure, messageBytesMax, keepaliveMs }: CallOptions) {
+    const client = new Client(target(address), credentialsOf(secure), {
       ...CHANNEL_OPTIONS,
       'grpc.keepalive_time_ms': keepaliveMs,
       'grpc.keepalive_timeout_ms': keepaliveMs,
       'grpc.max_send_message_length': -1,
       'grpc.max_receive_message_length': messageBytesMax,
-      // Only proxies look at the SNI name, but it must not be an address.
-      ...(tls && { 'grpc.ssl_target_name_override': tls.servername ?? 'warren' }),
     })
     const call = client.makeBidiStreamRequest(path, passThrough, passThrough)
     this.#call = call
@@ -78,20 +77,26 @@ export class CallStream implements ByteStream {
   }
 }
 
-/** grpc-js waits for a TLS handshake forever, even after its channel is closed, so a frozen node would leak sockets. */
-function withDeadline({ secureContext, checkServerIdentity }: TlsDialOptions): ChannelCredentials {
-  const secure = credentials.createFromSecureContext(secureContext, { checkServerIdentity })
-  const createConnector = secure._createSecureConnector.bind(secure)
-  secure._createSecureConnector = (...given) => {
-    const connector = createConnector(...given)
-    const connect = connector.connect.bind(connector)
-    connector.connect = (socket) => {
-      const timer = setTimeout(() => socket.destroy(), HANDSHAKE_MS)
-      return connect(socket).finally(() => clearTimeout(timer))
-    }
-    return connector
-  }
-  return secure
+/** grpc-js's own credentials support neither pre-shared keys nor a choice by the connected address. */
+function credentialsOf(secure: CallOptions['secure']): ChannelCredentials {
+  const own = credentials.createInsecure()
+  const createConnector = own._createSecureConnector.bind(own)
+  own._createSecureConnector = (...given) => ({
+    ...createConnector(...given),
+    async connect(tcp) {
+      const socket = secure(tcp)
+      if (socket === tcp) return { socket, secure: false }
+
+      socket.on('error', () => {
+        // `once` reports an error of the handshake, and the HTTP/2 session any later one.
+      })
+      // grpc-js waits for the handshake even after its channel is closed, so a frozen node would leak sockets.
+      const timer = setTimeout(() => socket.destroy(new Error('the TLS handshake timed out')), HANDSHAKE_MS)
+      await once(socket, 'secureConnect').finally(() => clearTimeout(timer))
+      return { socket, secure: true }
+    },
+  })
+  return own
 }
 
 function passThrough(bytes: Buffer): Buffer {

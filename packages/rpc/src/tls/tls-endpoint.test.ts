@@ -112,18 +112,17 @@ test('a wrong cookie is refused inside TLS as outside', async () => {
   })
 })
 
-test('a plain node and one with TLS refuse one another, and both say why, once', async () => {
+test('a node without a certificate and one that requires it refuse one another, and both say why, once', async () => {
   const plain = await node('plain')
   const secure = await node('secure', { tls: tlsIdentity() })
   await attempt(plain, secure)
   expect(rejections(plain, secure)).toEqual([
-    'the node requires TLS, and this side does not use it',
-    'the other side uses TLS, and this node does not',
+    'the node requires a certificate, and this side has none',
+    expect.stringContaining('the other side may expect a certificate, and this node has none'),
   ])
-  expect(rejections(secure, plain)).toEqual([
-    'the node does not use TLS, and this side requires it',
-    'the other side does not use TLS, and this node requires it',
-  ])
+  expect(secure.log.count('the node has no certificate, and this side requires one')).toBe(1)
+  expect(secure.log.count('the other side has no certificate, and this node requires one')).toBe(1)
+  expect(secure.control.events.every((event) => event === 'disconnected id-plain unauthenticated')).toBe(true)
   expect(plain.control.events.every((event) => event === 'disconnected id-secure unauthenticated')).toBe(true)
 })
 
@@ -208,14 +207,14 @@ test('on the loopback a certificate for the own host will do as well', async () 
   expect(own.ok && (await command(a, { tls: own.value }))).toMatchObject({ ok: true })
 })
 
-test('a command tells which side lacks TLS', async () => {
+test('a command tells which side lacks a certificate', async () => {
   const plain = await node('plain')
   const secure = await node('secure', { tls: tlsIdentity() })
   expect(await command(secure, {})).toMatchObject({
-    error: { kind: 'tlsMismatch', port: secure.endpoint.port, text: expect.stringContaining('requires TLS') },
+    error: { kind: 'tlsMismatch', port: secure.endpoint.port, text: expect.stringContaining('requires a certificate') },
   })
   expect(await command(plain, { tls: tlsIdentity() })).toMatchObject({
-    error: { kind: 'tlsMismatch', text: 'the node does not use TLS, and this side requires it' },
+    error: { kind: 'tlsMismatch', text: 'the node has no certificate, and this side requires one' },
   })
 })
 

@@ -7,7 +7,12 @@ import { status } from '../wire/grpc-status.ts'
 export const ENDED_HANDSHAKE_TEXT =
   'the attempt was abandoned or timed out, as after a network outage; if this repeats, check the log of the other side'
 export const NO_TLS_TEXT = 'the other side does not use TLS, and this node requires it'
-export const UNWANTED_TLS_TEXT = 'the other side uses TLS, and this node does not'
+export const NO_CERTIFICATE_TEXT = 'the other side has no certificate, and this node requires one'
+export const NO_COOKIE_KEY_TEXT = 'the other side may expect a certificate, and this node has none'
+export const CERTIFICATE_REQUIRED_TEXT = 'the node requires a certificate, and this side has none'
+export const CANNOT_ENCRYPT_TEXT =
+  'the node runs Warren 0.7 or earlier, which cannot encrypt with the cookie. Upgrade it, or allow an unencrypted connection: ' +
+  'a joining node needs cluster.encryption = false, and ctl needs --allow-unencrypted'
 
 const CERTIFICATE_ERRORS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',
@@ -34,6 +39,7 @@ export function hostMismatchText(host: string, names: string): string {
 /** Maps the dialer's errors from OpenSSL and Node to messages. The first match wins. */
 const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
   [/wrong version number|alert protocol version/, () => 'the node does not use TLS, and this side requires it'],
+  [/alert handshake failure/, () => 'the node has no certificate, and this side requires one'],
   [/certificate has expired/, () => "the node's certificate has expired"],
   [/certificate is not yet valid/, () => "the node's certificate is not valid yet"],
   [/unsuitable certificate purpose/, () => "the extendedKeyUsage of the node's certificate does not fit"],
@@ -45,22 +51,11 @@ const DIAL_TEXTS: readonly (readonly [RegExp, (said: string) => string])[] = [
   [/(?:ssl\/tls|sslv3|tlsv1|tlsv13) alert [a-z ]+/, (said) => `the node refused the TLS handshake (${said})`],
 ]
 
-/**
- * Explains a dial that failed because of TLS, or returns undefined. `own` is undefined if this side does not use TLS.
- * This reads the status text, because grpc-js passes OpenSSL's errors on in no other form.
- */
-export function tlsDialText(
-  end: { readonly code: number; readonly text: string },
-  own: { readonly expiresAtMs: number } | undefined,
+/** Explains a dial with the certificate `own` that failed because of TLS, or returns undefined. */
+export function certificateDialText(
+  { code, text }: { readonly code: number; readonly text: string },
+  own: { readonly expiresAtMs: number },
 ): string | undefined {
-  const { code, text } = end
-  if (own === undefined) {
-    // INADEQUATE_SECURITY is reported in gRPC's wording, or in that of Node's HTTP/2 if a write fails first.
-    const isRefusal = code === status.PERMISSION_DENIED && text.includes('not secure enough')
-    return isRefusal || /closed with error code 12\b/.test(text)
-      ? 'the node requires TLS, and this side does not use it'
-      : undefined
-  }
   if (code !== status.UNAVAILABLE) return undefined
   for (const [pattern, meaning] of DIAL_TEXTS) {
     const said = pattern.exec(text)?.[0]

@@ -1,6 +1,6 @@
 // Every entry point that takes a node's name is aimed at the port of a node with another name.
 import { ok, SILENT_LOG } from '@warren/kernel'
-import { PeerEndpoint } from '@warren/rpc'
+import { Cookie, PeerEndpoint } from '@warren/rpc'
 import { executeControl, findNode } from '@warren/rpc/client'
 import { expect, onTestFinished, test } from 'vitest'
 import { OwnMembership } from '../lifecycle/own-membership.ts'
@@ -40,7 +40,7 @@ const ENTRY_POINTS = {
     const { value: address } = await findNode(name)
     await executeControl({ address, cookie, clientName: 'ctl', request, timeoutMs: 30_000, onRow() {} })
   },
-  'peer discovery': (name) => probePeer({ cookie, self: SELF, ownPort: 1 }, name),
+  'peer discovery': (name) => probePeer({ cookie: new Cookie(cookie), encryption: () => 'required', self: SELF, ownPort: 1 }, name),
   join_cluster: async (name) => (await membership()).join(name, 'disc'),
   update_cluster_nodes: async (name) => (await membership()).updateContacts(name),
 }

@@ -3,6 +3,7 @@ import type { FormationConfig } from '@warren/config'
 import { FORMATION_STATE, type FormationState } from '@warren/control'
 import { type NodeName, ok, type Result } from '@warren/kernel'
 import { type NameService, SystemNames } from '@warren/platform'
+import type { Cookie, EncryptionPolicy } from '@warren/rpc'
 import { type ControlFailure, executeControl, findNode, type TlsIdentity } from '@warren/rpc/client'
 import type { DiscoveredPeers, PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { discoverInDns } from './dns-discovery.ts'
@@ -20,22 +21,27 @@ export async function discoverPeers(
 }
 
 interface ProbeOptions {
-  readonly cookie: Uint8Array
+  readonly cookie: Cookie
   readonly tls: TlsIdentity | undefined
+  readonly encryption: EncryptionPolicy
   readonly self: NodeName
   /** This node's inter-node port, on which the peer can probe it in return. */
   readonly ownPort: number
 }
 
 /** Uses ctl's protocol, which works in every state of the application. Never rejects. `peer` may include a port. */
-export async function probePeer({ cookie, tls, self, ownPort }: ProbeOptions, peer: NodeName): Promise<PeerState> {
+export async function probePeer(
+  { cookie, tls, encryption, self, ownPort }: ProbeOptions,
+  peer: NodeName,
+): Promise<PeerState> {
   const location = await findNode(peer)
   if (!location.ok) return { kind: 'silent', reason: location.error.text, responds: false }
   const { name, host, port, tlsHost } = location.value
   const answer = await executeControl({
     address: { host, port, expectedName: name }, // The rules of formation compare whole names.
-    cookie,
+    cookie: cookie.secret,
     tls,
+    encryption: encryption('outgoing'),
     tlsHost,
     clientName: self,
     request: { command: FORMATION_STATE, arguments: [], options: { caller: `${self}:${ownPort}` } },

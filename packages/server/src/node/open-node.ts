@@ -18,6 +18,7 @@ import {
   type ControlReply,
   type ControlRequest,
   Cookie,
+  type EncryptionPolicy,
   type Json,
   PeerEndpoint,
   type TlsIdentity,
@@ -26,6 +27,7 @@ import type { ClientCertificates } from '../application/listener-table.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { type Identity, readIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
+import { encryptionFor } from '../membership/encryption.ts'
 import { type InterNode, newIdentity } from '../membership/identity.ts'
 import { NodeCookie } from '../membership/node-cookie.ts'
 import { probePeer } from '../membership/peer-discovery.ts'
@@ -76,11 +78,11 @@ export interface OpenNode {
 export async function openNode(dependencies: NodeDependencies): Promise<OpenNode> {
   const { config, disk, tls, log, names, loopMonitor, wipe, forgetRaft, onEnd, additionalNodes } = dependencies
   const cookie = new Cookie(dependencies.cookie)
-  const identity = await ownIdentity(disk, config)
-  names.learn([identity, ...identity.contacts])
+  const identity = await ownIdentity(dependencies)
   // The endpoint, the commands and the runtime depend on each other, so these parts are set later.
   const parts: { commands?: ControlCommands; runtime?: NodeRuntime; setupLink?: SetupLink | undefined } = {}
-  const endpoint = await openEndpoint({ ...dependencies, cookie }, identity, parts)
+  const encryption = encryptionFor(config, () => parts.runtime?.identity ?? identity)
+  const endpoint = await openEndpoint({ ...dependencies, cookie, encryption }, identity, parts)
   const otherListeners: ListenerSnapshot[] = []
   const audit = config.auditDirectory ? new AuditLog(config.auditDirectory, config.nodeName, log) : undefined
   const certificates = loadCertificates(config, log.scope('connection'))
@@ -102,7 +104,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     forgetRaft,
     onEnd,
     settings: new RunningSettings(config, dependencies.logControl),
-    probePeer: (peer) => probePeer({ cookie: cookie.secret, tls, self: config.nodeName, ownPort: endpoint.port }, peer),
+    probePeer: (peer) => probePeer({ cookie, tls, encryption, self: config.nodeName, ownPort: endpoint.port }, peer),
     interNode: interNodeOf(endpoint, config.nodeName, names, tls),
     joinPatienceMs: joinPatienceOf(config),
     onMembers: (members) => names.learn(members),
@@ -160,11 +162,11 @@ function joinPatienceOf(config: Config): number {
   return isInImage ? IMAGE_JOIN_PATIENCE_MS : JOIN_PATIENCE_MS
 }
 
-async function ownIdentity(disk: Disk, config: Config): Promise<Identity> {
+async function ownIdentity({ disk, config, names }: NodeDependencies): Promise<Identity> {
   const known = await readIdentity(disk, config.nodeName)
-  if (known !== undefined) return known
-  const identity = newIdentity(config.nodeName)
-  await writeIdentity(disk, identity)
+  const identity = known ?? newIdentity(config.nodeName)
+  if (known === undefined) await writeIdentity(disk, identity)
+  names.learn([identity, ...identity.contacts])
   return identity
 }
 
@@ -186,6 +188,7 @@ function interNodeOf(
     processes,
     advertisedHost: nodeHost(self),
     identify,
+    enforceEncryption: () => endpoint.enforceEncryption(),
     get expiresAtMs() {
       return tls?.expiresAtMs // The certificate is renewed while the port is open.
     },
@@ -197,11 +200,12 @@ async function openEndpoint(
     config,
     cookie,
     tls,
+    encryption,
     log,
     additionalNodes,
     firstNode,
     process,
-  }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie },
+  }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie; readonly encryption: EncryptionPolicy },
   { id, name, incarnation }: Identity,
   parts: { readonly commands?: ControlCommands; readonly runtime?: NodeRuntime },
 ): Promise<PeerEndpoint> {
@@ -220,7 +224,7 @@ async function openEndpoint(
     const self = { identity: { id, name, incarnation }, process, onDuplicate }
     const software = { patterns: PATTERN_LIBRARY, releases: { own: VERSION, oldest: PREVIOUS_RELEASE } }
     return await openWhenFree(place, () =>
-      PeerEndpoint.open({ ...place, ...software, cookie, tls, controlHandler, ...self, keepaliveMs }),
+      PeerEndpoint.open({ ...place, ...software, cookie, tls, encryption, controlHandler, ...self, keepaliveMs }),
     )
   } catch (error) {
     const reason = errorMessage(error)

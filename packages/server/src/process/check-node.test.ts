@@ -45,7 +45,7 @@ test('a changed default is named if it affects the configuration, and is not a w
   const flags = ['--check', '--fail-on-warnings']
   const text = expect.stringContaining('Changed default: the metrics port')
   expect(await check('', {}, flags)).toEqual({ exitCode: 0, text })
-  expect((await check('prometheus.tcp.ip = 0.0.0.0', {}, flags)).text).not.toContain('Changed default')
+  expect((await check('prometheus.tcp.ip = 0.0.0.0', {}, flags)).text).not.toContain('Changed default: the metrics')
 })
 
 test('control characters in names do not reach the terminal', async () => {

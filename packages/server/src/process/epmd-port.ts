@@ -8,7 +8,7 @@ const DEFAULT_CLUSTER_PORT = 25_672
 
 /**
  * In the image, accepts connections on that port and closes them unread. A node with another inter-node port may share the
- * host's network with RabbitMQ, which needs the real epmd. With inter-node TLS, no plain port is opened unasked.
+ * host's network with RabbitMQ, which needs the real epmd. With inter-node certificates, no plain port is opened unasked.
  */
 export function openEpmdPort(config: Config, log: Log): void {
   const { rabbitmqDirectories, clusterHost: host, clusterPort, interNodeTls } = config

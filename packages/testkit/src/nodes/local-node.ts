@@ -301,6 +301,7 @@ export class LocalNode {
       address: { host: this.#address, port: this.options.clusterPort },
       cookie: readFileSync(this.options.cookieFile),
       tls: this.#tls(),
+      encryption: this.options.programs === undefined ? 'required' : 'off', // Warren 0.7 cannot encrypt.
       clientName: `script-${process.pid}@localhost`,
       request,
       timeoutMs,
