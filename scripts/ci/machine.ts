@@ -26,6 +26,7 @@ const DEBIAN_PACKAGES = [
   'python3-stomp',
   'rabbitmq-server',
   'slapd',
+  'tcpdump',
 ]
 
 const REQUIREMENTS: readonly { name: Requirement; text: string; isMet(): boolean }[] = [

@@ -8,7 +8,7 @@ const OPEN = { cmd: 'publish', topic: 'fw/v1.2/open', payload: 'once', qos: 2, m
 
 /** A client with a persistent session that answers nothing by itself. */
 async function device(node: LocalNode, clientId: string) {
-  const socket = connect(node.port('mqtt'), '127.0.0.1').on('error', () => undefined)
+  const socket = connect(node.port('mqtt'), node.options.address ?? '127.0.0.1').on('error', () => undefined)
   const received = []
   const packets = parser().on('packet', (packet) => received.push(packet))
   socket.on('data', (data) => packets.parse(data))

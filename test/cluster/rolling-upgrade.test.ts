@@ -5,6 +5,7 @@ import { join, resolve } from 'node:path'
 import { VERSION } from '@warren/config'
 import { PREVIOUS_RELEASE } from '@warren/model'
 import { withChannel } from '@warren/testkit/embedded'
+import { captureDuring, NetworkCluster, skipWithoutCapture } from '@warren/testkit/network'
 import { LocalNode, localNodes, nodeNumber, until } from '@warren/testkit/nodes'
 import { extractRelease, hasReleasedCommit, LAST_RELEASE, RELEASES } from '@warren/testkit/stored-data'
 import { type ConfirmChannel, connect } from 'amqplib'
@@ -40,7 +41,11 @@ async function declare(node: LocalNode, declaration: (channel: ConfirmChannel) =
 /** STOMP must work with a queue and the operator commands of the released version. */
 async function useStomp(upgraded: LocalNode, released: LocalNode): Promise<void> {
   await declare(released, (channel) => channel.assertQueue('stomp'))
-  const client = await StompSocket.open(upgraded.port('stomp'), { login: 'guest', passcode: 'guest' })
+  const client = await StompSocket.open(
+    upgraded.port('stomp'),
+    { login: 'guest', passcode: 'guest' },
+    upgraded.options.address,
+  )
   client.send('SEND', { destination: '/queue/stomp', persistent: 'true', receipt: 1 }, 'hello')
   expect(await client.next()).toMatchObject({ command: 'RECEIPT' })
   client.send('SUBSCRIBE', { id: 1, destination: '/queue/stomp', ack: 'client' })
@@ -76,27 +81,29 @@ test('the previous release is the last one before this version, without its patc
   expect(PREVIOUS_RELEASE, 'see "Releasing" in contributing.md').toBe(`${minorOf(previous.version)}.0`)
 })
 
-test('a rolling upgrade from the previous release nacks and loses nothing', { timeout: TEST_MS }, async (context) => {
+test('a rolling upgrade from the previous release nacks and loses nothing, and ends encrypted', {
+  timeout: TEST_MS,
+}, async (context) => {
   context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the released commit ${COMMIT}: run git fetch --unshallow`)
-  const folder = mkdtempSync(join(tmpdir(), 'warren-upgrade-'))
-  writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
+  skipWithoutCapture(context)
   const programs = extractRelease(COMMIT)
-  const upgraded = await localNodes(3, folder, undefined, ['mqtt', 'stomp', 'stream'])
-  const nodes = upgraded.map(({ options }) => new LocalNode({ ...options, programs }))
+  const cluster = await NetworkCluster.start({ count: 3, programs, ports: { mqtt: 1883, stomp: 61_613, stream: 5552 } })
+  onTestFinished(() => cluster.close())
+  const nodes = [...cluster.nodes]
+  const upgraded = nodes.map(({ options }) => new LocalNode({ ...options, programs: undefined }))
   const node = (number: number): LocalNode => nodeNumber(nodes, ((number - 1) % 3) + 1)
-  onTestFinished(async () => {
-    await Promise.all(nodes.map((each) => each.kill()))
-    rmSync(folder, { recursive: true, force: true })
-  })
-  for (const each of nodes) each.start()
-  await Promise.all(nodes.map((each) => each.ready(WAIT_MS)))
-  for (const each of nodes.slice(1)) await each.join(node(1))
   await node(1).mustCtl('set_policy', 'ha', '^mirrored', '{"ha-mode":"all","ha-sync-mode":"automatic"}')
   for (const number of [1, 2, 3])
     await withChannel({ url: node(number).uri }, async (channel) => {
       for (const [type, settings] of Object.entries(TYPES))
         for (const name of [number, 'backlog']) await channel.assertQueue(`${type}.${name}`, { arguments: settings })
     })
+
+  const isReadable = async (name: string): Promise<boolean> =>
+    (await captureDuring(cluster.namespaces, () => deadLetter(name, node(1), node(2)))).includes(name)
+  const remoteCtl = ({ options }: LocalNode, version: typeof programs | undefined): LocalNode =>
+    new LocalNode({ ...options, programs: version, launcher: cluster.namespaces.launcher(3) })
+  expect(await isReadable('before.upgrade')).toBe(true)
 
   const checkMqttState = await storeMqttState(node)
   const load = new Load()
@@ -116,11 +123,16 @@ test('a rolling upgrade from the previous release nacks and loses nothing', { ti
       }
       await deadLetter(`forward.${number}`, node(number), node(number + 1))
       await deadLetter(`backward.${number}`, node(number + 1), node(number))
-      if (number === 1) await useStomp(node(1), node(2))
+      if (number > 1) return
+      await useStomp(node(1), node(2))
+      expect((await remoteCtl(node(2), undefined).ctl('status')).stderr).toContain('--allow-unencrypted')
+      await remoteCtl(node(2), undefined).mustCtl('--allow-unencrypted', 'status')
     })
   await load.during(node(1), async () => {
-    await node(1).mustCtl('enable_feature_flag', 'all')
+    await remoteCtl(node(1), programs).mustCtl('enable_feature_flag', 'all')
     await load.progress()
+    expect(await isReadable('after.upgrade')).toBe(false)
+    expect((await remoteCtl(node(1), programs).ctl('status')).stderr).toContain('the node requires TLS')
   })
 
   await checkMqttState()

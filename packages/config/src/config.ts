@@ -14,7 +14,12 @@ import {
   formationOf,
   formationRefusalOf,
 } from './cluster/formation-settings.ts'
-import { effectiveTlsValues, encryptsInterNode, type INTER_NODE_TLS_SETTINGS, interNodeTlsOf } from './cluster/inter-node-tls.ts'
+import {
+  effectiveTlsValues,
+  encryptsInterNode,
+  type INTER_NODE_TLS_SETTINGS,
+  interNodeTlsOf,
+} from './cluster/inter-node-tls.ts'
 import { type PARTITION_SETTINGS, partitionHandlingOf } from './cluster/partition-settings.ts'
 import { type LogConfig, logConfigOf } from './logging/log-outputs.ts'
 import type { LOG_SETTINGS } from './logging/log-settings.ts'

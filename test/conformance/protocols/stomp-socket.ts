@@ -28,8 +28,8 @@ export class StompSocket {
     onTestFinished(() => void (isWeb ? socket.terminate() : socket.destroy()))
   }
 
-  static async open(port: number, headers: Record<string, string> = {}): Promise<StompSocket> {
-    const client = new StompSocket(connect(port, '127.0.0.1'))
+  static async open(port: number, headers: Record<string, string> = {}, host = '127.0.0.1'): Promise<StompSocket> {
+    const client = new StompSocket(connect(port, host))
     const { command, body } = await client.logIn(headers)
     if (command !== 'CONNECTED') throw new Error(body)
     return client

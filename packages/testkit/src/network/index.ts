@@ -1,3 +1,4 @@
+export * from './capture.ts'
 export * from './cut.ts'
 export * from './detection.ts'
 export * from './expectation.ts'
