@@ -16,17 +16,16 @@ import {
 } from './memory/definition-bytes.ts'
 import { CLUSTER_WIDE, type DefinitionOwner, replacementBytes } from './memory/definition-totals.ts'
 import { parsePolicyDefinition } from './policies/policy-definition.ts'
+import type { ChangePassword, SetUserTags } from './schema/access-command.ts'
 import type {
   Bind,
   ChangeBindings,
-  ChangePassword,
   ChangeQueue,
   Command,
   DeclareQueue,
   SetOperatorPolicy,
   SetParameter,
   SetPolicy,
-  SetUserTags,
   Unbind,
 } from './schema/command.ts'
 import { roleOf } from './schema/names.ts'

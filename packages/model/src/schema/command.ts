@@ -17,6 +17,7 @@ import type {
   UserName,
   VhostName,
 } from '@warren/kernel'
+import type { AccessCommand } from './access-command.ts'
 import type {
   BindingRecord,
   Demotion,
@@ -25,12 +26,9 @@ import type {
   NodeIncarnation,
   NodeTag,
   ParameterRecord,
-  PermissionRecord,
   PolicyOrigin,
   QueueRecord,
   QuorumDefaults,
-  TopicPermissionRecord,
-  UserRecord,
   VhostRecord,
 } from './record.ts'
 import type { SiteCommand } from './sites/site.ts'
@@ -137,50 +135,6 @@ export interface AddVhost extends VhostRecord {
 export interface DeleteVhost {
   readonly kind: 'deleteVhost'
   readonly name: VhostName
-}
-
-export interface AddUser extends UserRecord {
-  readonly kind: 'addUser'
-}
-
-export interface DeleteUser {
-  readonly kind: 'deleteUser'
-  readonly name: UserName
-}
-
-export interface ChangePassword {
-  readonly kind: 'changePassword'
-  readonly name: UserName
-  /** The empty hash disables password authentication. */
-  readonly passwordHash: string
-}
-
-export interface SetUserTags {
-  readonly kind: 'setUserTags'
-  readonly name: UserName
-  readonly tags: readonly string[]
-}
-
-export interface SetPermissions extends PermissionRecord {
-  readonly kind: 'setPermissions'
-}
-
-export interface ClearPermissions {
-  readonly kind: 'clearPermissions'
-  readonly user: UserName
-  readonly vhost: VhostName
-}
-
-export interface SetTopicPermissions extends TopicPermissionRecord {
-  readonly kind: 'setTopicPermissions'
-}
-
-export interface ClearTopicPermissions {
-  readonly kind: 'clearTopicPermissions'
-  readonly user: UserName
-  readonly vhost: VhostName
-  /** If absent, clears the permissions for every exchange of the vhost. */
-  readonly exchange?: ExchangeName
 }
 
 /** Replaces any policy of the same name. */
@@ -410,14 +364,7 @@ export type Command =
   | ChangeBindings
   | AddVhost
   | DeleteVhost
-  | AddUser
-  | DeleteUser
-  | ChangePassword
-  | SetUserTags
-  | SetPermissions
-  | ClearPermissions
-  | SetTopicPermissions
-  | ClearTopicPermissions
+  | AccessCommand
   | SetClusterName
   | AddMember
   | RemoveMember

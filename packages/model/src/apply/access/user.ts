@@ -12,7 +12,7 @@ import type {
   SetPermissions,
   SetTopicPermissions,
   SetUserTags,
-} from '../../schema/command.ts'
+} from '../../schema/access-command.ts'
 import type { DomainError } from '../../schema/domain-error.ts'
 import { USER_LIMITS } from '../../schema/parameters.ts'
 import { change, type Decision, keep, refuse } from '../../state/decision.ts'
