@@ -66,6 +66,28 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await expect.poll(async () => (await tour.queue('growing')).messages_ready).toBe(10)
   })
 
+  test('a password is rotated, and the end of the overlap names the connections with the old one', async () => {
+    await api('PUT', 'users/rota', { password: 'rota', tags: '' })
+    await api('PUT', 'permissions/%2F/rota', { configure: '', write: '', read: '' })
+    const client = await connect(tour.console.cluster.node(1).uri.replaceAll('guest', 'rota'))
+    onTestFinished(() => client.close())
+    await tour.open(['users', 'rota'], 'form=change')
+    await tour.form.getByLabel('Password', { exact: true }).selectOption('set')
+    await tour.form.getByLabel('New password').fill('renewed')
+    await tour.form.getByLabel('Old password').selectOption('24h')
+    await press('Save user')
+    await shows(/the present password, when the overlap ends/)
+    await tour.page.getByRole('dialog').getByRole('button', { name: 'Save user' }).click()
+    await tour.page.getByRole('link', { name: 'Connections that use it' }).click()
+    await tour.page.getByRole('row', { name: /rota old password/ }).waitFor()
+
+    await tour.open(['users', 'rota'])
+    await press('Clear old password')
+    await shows(/1 of its connections logged in with the old password/)
+    await tour.page.getByRole('dialog').getByRole('button', { name: 'Clear old password' }).click()
+    await tour.page.getByText('The old password is still valid.').waitFor({ state: 'detached' })
+  })
+
   test('the deletion of a policy names the messages that the next policy drops', async () => {
     await api('PUT', 'policies/%2F/big', { pattern: '^orders$', priority: 10, definition: { 'max-length': 100_000 } })
     await api('PUT', 'policies/%2F/cap', { pattern: '^orders$', priority: 0, definition: { 'max-length': 10 } })

@@ -42,7 +42,11 @@ class ManualTimers {
 
 /** The read barrier never completes, as on a node without a quorum. */
 function outcomesOf(steps, attempt = {}, timers = new ManualTimers()) {
-  const authenticator = new Authenticator({ hash: { verify: () => false }, loopbackUsers: ['guest'] })
+  const authenticator = new Authenticator({
+    hash: { verify: () => false },
+    clock: { wallMs: () => 0 },
+    loopbackUsers: ['guest'],
+  })
   const chain = new AuthChain(authenticator, { current: topology(), barrier: () => {} }, steps, {
     timers,
     withinMs: 5_000,

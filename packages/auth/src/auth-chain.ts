@@ -135,7 +135,7 @@ export class AuthChain {
       if (backend === undefined) {
         const accepted = answers.filter((answer) => answer.kind === 'accepted')
         const tags = [...new Set([...principal.tags, ...accepted.flatMap((answer) => answer.tags)])]
-        done(ok({ name, tags, permissions: joinPermissions(accepted.map((answer) => answer.permissions)) }))
+        done(ok({ ...principal, tags, permissions: joinPermissions(accepted.map((answer) => answer.permissions)) }))
         return
       }
       const take = (answer: BackendAnswer): void => {

@@ -2,10 +2,12 @@ import { fail, ok } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { topology } from '../test-support/permissions.ts'
 import { Authenticator, loginErrorText } from './authenticator.ts'
+import { usesOldPassword } from './principal.ts'
 
 const REMOTE = '192.0.2.1'
 const CREDENTIALS = { user: 'al', password: 'secret' }
-const authenticatorOf = (verify = () => true) => new Authenticator({ hash: { verify }, loopbackUsers: ['guest'] })
+const authenticatorOf = (verify = () => true, clock = { wallMs: () => 0 }) =>
+  new Authenticator({ hash: { verify }, clock, loopbackUsers: ['guest'] })
 
 test.each([
   ['al', REMOTE, ok({ name: 'al' })],
@@ -29,6 +31,36 @@ test('a verified password is cached until the stored hash changes', () => {
   expect(logIn('old').ok).toBe(true)
   expect(verify).toHaveBeenCalledTimes(1)
   expect(logIn('new').ok).toBe(false)
+})
+
+/** A hash is the password followed by a salt. */
+const verify = (stored, password) => stored.startsWith(password)
+const metadataWith = (record) => ({ user: (name) => ({ name, ...record }) })
+const ROTATED = metadataWith({ passwordHash: 'new 1', oldPassword: { hash: 'old 1', expiresAtMs: 100 } })
+
+test('a cached old password is refused once it has expired or been cleared', () => {
+  let wallMs = 99
+  const authenticator = authenticatorOf(verify, { wallMs: () => wallMs })
+  const accepted = (metadata) =>
+    ['old', 'new', 'other'].filter((password) => authenticator.login(metadata, { user: 'al', password }, REMOTE).ok)
+
+  expect(accepted(ROTATED)).toEqual(['old', 'new'])
+  expect(accepted(metadataWith({ passwordHash: 'new 1' })), 'cleared').toEqual(['new'])
+  wallMs = 100
+  expect(accepted(ROTATED), 'expired').toEqual(['new'])
+})
+
+test.each([
+  ['old', 'new 1', true],
+  ['new', 'new 1', false],
+  ['new', 'new 2', false],
+  ['new', 'third 1', true],
+  ['new', '', true],
+])('a login with the %s password is outdated by the hash "%s": %s', (password, passwordHash, expected) => {
+  const principal = authenticatorOf(verify).login(ROTATED, { user: 'al', password }, REMOTE).value
+
+  expect(usesOldPassword(metadataWith({ passwordHash }), principal)).toBe(expected)
+  expect(JSON.stringify(principal)).toBe('{"name":"al","password":{}}')
 })
 
 test("the log text of a refusal has the backend's reason", () => {

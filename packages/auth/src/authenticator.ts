@@ -1,18 +1,14 @@
 /**
  * Authenticates users against the internal database. Some clients open a connection per message, so verified passwords
- * are cached. Each entry records the stored hash that it matched, so the cache never accepts an old password, or that
- * of a deleted or recreated user.
+ * are cached. Each entry records the stored hash that it matched, and counts only while that hash is valid. So
+ * the cache never accepts a replaced or expired password, or that of a deleted or recreated user.
  */
-import { fail, ok, type Result, type UserName } from '@warren/kernel'
-import type { Metadata, UserRecord } from '@warren/model'
+import { type Clock, fail, ok, type Result, type UserName } from '@warren/kernel'
+import { type Metadata, type UserRecord, validPasswordHashes } from '@warren/model'
 import { LRUCache } from 'lru-cache'
 import type { Credentials } from './credentials.ts'
-
-/** Verifies passwords. The platform supplies the hash function. */
-export interface PasswordHash {
-  /** Whether `password` (as the client sent it) belongs to `storedHash` (base64 of salt and SHA-256). Constant time. */
-  verify(storedHash: string, password: string): boolean
-}
+import { LoginPassword, type PasswordHash } from './login-password.ts'
+import type { Principal } from './principal.ts'
 
 const VERIFIED_MAX = 1_000
 
@@ -27,24 +23,31 @@ export type LoginError =
 
 export class Authenticator {
   readonly #hash: PasswordHash
+  readonly #clock: Pick<Clock, 'wallMs'>
   readonly #loopbackUsers: ReadonlySet<string>
   /** Maps a user and a password to the stored hash that they matched. */
   readonly #verified = new LRUCache<string, string>({ max: VERIFIED_MAX })
 
-  constructor(options: { readonly hash: PasswordHash; readonly loopbackUsers: readonly string[] }) {
+  constructor(options: {
+    readonly hash: PasswordHash
+    readonly clock: Pick<Clock, 'wallMs'>
+    readonly loopbackUsers: readonly string[]
+  }) {
     this.#hash = options.hash
+    this.#clock = options.clock
     this.#loopbackUsers = new Set(options.loopbackUsers)
   }
 
   /** `peerHost` is the client's address as text. */
-  login(metadata: Metadata, credentials: Credentials, peerHost: string): Result<UserRecord, LoginError> {
+  login(metadata: Metadata, credentials: Credentials, peerHost: string): Result<Principal, LoginError> {
     const { user, password } = credentials
     const record = metadata.user(user as UserName) // Only used for a lookup.
     if (record === undefined) return fail({ kind: 'unknownUser', user })
     if (password === '') return fail({ kind: 'emptyPassword', user })
-    if (!this.#isVerified(record, password)) return fail({ kind: 'wrongPassword', user })
+    const hash = this.#matchingHash(record, password)
+    if (hash === undefined) return fail({ kind: 'wrongPassword', user })
     if (this.isRefusedByAddress(user, peerHost)) return fail({ kind: 'loopbackOnly', user })
-    return ok(record)
+    return ok({ name: record.name, tags: record.tags, password: new LoginPassword(this.#hash, password, hash) })
   }
 
   /** As `login`, for a user who has already been authenticated by other means. */
@@ -69,13 +72,14 @@ export class Authenticator {
     return fail({ kind: 'loopbackOnly', user: login.value.name })
   }
 
-  #isVerified(record: UserRecord, password: string): boolean {
-    if (record.passwordHash === '') return false
+  #matchingHash(record: UserRecord, password: string): string | undefined {
+    const hashes = validPasswordHashes(record, this.#clock.wallMs())
     const key = `${record.name.length}:${record.name}${password}`
-    if (this.#verified.get(key) === record.passwordHash) return true
-    if (!this.#hash.verify(record.passwordHash, password)) return false
-    this.#verified.set(key, record.passwordHash)
-    return true
+    const cached = this.#verified.get(key)
+    if (cached !== undefined && hashes.includes(cached)) return cached
+    const matching = hashes.find((hash) => this.#hash.verify(hash, password))
+    if (matching !== undefined) this.#verified.set(key, matching)
+    return matching
   }
 }
 

@@ -1,5 +1,5 @@
 export { AuthChain } from './auth-chain.ts'
-export { Authenticator, type LoginError, loginErrorText, type PasswordHash } from './authenticator.ts'
+export { Authenticator, type LoginError, loginErrorText } from './authenticator.ts'
 export {
   missingPermission,
   permissionsToApply,
@@ -14,6 +14,7 @@ export { CachedPermissions, type Question } from './cached-permissions.ts'
 export { AUTH_MECHANISMS, type AuthMechanism, type Credentials, readCredentials } from './credentials.ts'
 export { FailedLogins } from './failed-logins.ts'
 export type { LoginFact, NoteLogin } from './login-fact.ts'
+export type { PasswordHash } from './login-password.ts'
 export {
   type BackendPermissions,
   disclosure,
@@ -27,6 +28,7 @@ export {
   type ResourceKind,
   SETTLE_ROUNDS_MAX,
   UNRESTRICTED,
+  usesOldPassword,
   whenSettled,
 } from './principal.ts'
 export { isProxied } from './proxy-headers.ts'

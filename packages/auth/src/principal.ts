@@ -12,6 +12,7 @@ import {
   roleOf,
   servedResource,
 } from '@warren/model'
+import type { LoginPassword } from './login-password.ts'
 
 export type ResourceKind = 'queue' | 'exchange'
 
@@ -38,6 +39,8 @@ export interface Principal {
   readonly permissions?: BackendPermissions
   /** The value of `{client_id}` in topic permissions; only for an MQTT connection. */
   readonly clientId?: string
+  /** Only after a login with a password of the internal database. */
+  readonly password?: LoginPassword | undefined
 }
 
 export interface BackendPermissions {
@@ -72,6 +75,11 @@ export const UNRESTRICTED: BackendPermissions = {
   isUnsettled: false,
   settle: (done) => done(),
   renew: (_secret, done) => done(undefined),
+}
+
+/** True if the user logged in with a password that has been replaced since, or that was already the old one. */
+export function usesOldPassword(metadata: Metadata, { name, password }: Principal): boolean {
+  return password !== undefined && !password.matches(metadata.user(name)?.passwordHash ?? '')
 }
 
 export function mayEnter(metadata: Metadata, { name, permissions }: Principal, vhost: VhostName): boolean {

@@ -70,6 +70,8 @@ export interface ConnectionFacts {
   readonly user: string
   readonly vhost: string
   readonly authMechanism: string
+  /** The client logged in with a password that is not its user's current one. */
+  readonly usesOldPassword: boolean
   readonly channels: number
   readonly channelMax: number
   readonly frameMax: number

@@ -39,6 +39,7 @@ import {
   VHOST_LIMITS,
 } from './schema/parameters.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
+import { withChangedPassword } from './users/old-password.ts'
 
 export interface DefinitionGrowth {
   readonly owner: DefinitionOwner
@@ -89,6 +90,7 @@ const ESTIMATES: Estimates = {
   unbind: null,
   deleteVhost: null,
   deleteUser: null,
+  endPasswordOverlap: null,
   clearPermissions: null,
   clearTopicPermissions: null,
   clearPolicy: null,
@@ -216,6 +218,7 @@ function setParameter(state: MetadataState, command: SetParameter): Growth {
 function changeUser(state: MetadataState, command: ChangePassword | SetUserTags): Growth {
   const before = state.users.get(command.name)
   if (before === undefined) return undefined
-  const bytes = replacementBytes(userBytes, before, { ...before, ...command })
+  const after = command.kind === 'changePassword' ? withChangedPassword(before, command) : { ...before, ...command }
+  const bytes = replacementBytes(userBytes, before, after)
   return growth(CLUSTER_WIDE, bytes, `change user '${command.name}'`)
 }

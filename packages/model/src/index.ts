@@ -179,6 +179,7 @@ export { gain as spreadGain, hasLabels, haveSameLabels } from './state/spread.ts
 export * from './upgrades/capabilities.ts'
 export * from './upgrades/flag-table.ts'
 export type { Access } from './users/access-control.ts'
+export { hasSameOldPassword, validOldPassword, validPasswordHashes } from './users/old-password.ts'
 export * from './users/password-hash.ts'
 export { disabledFlagOf } from './validation/disabled-flag.ts'
 export { validateCommand } from './validation/validate-command.ts'

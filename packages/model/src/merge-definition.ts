@@ -27,6 +27,7 @@ import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
+import { hasSameOldPassword, withOldPassword } from './users/old-password.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
 
@@ -108,7 +109,8 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
       const { name, passwordHash, tags } = command
       const known = state.users.get(name)
       const isSame = known?.passwordHash === passwordHash && known.tags.join() === tags.join()
-      return isSame ? keep() : change((target) => target.putUser({ name, passwordHash, tags }))
+      if (isSame && hasSameOldPassword(known, command)) return keep()
+      return change((target) => target.putUser(withOldPassword(command, command.oldPassword)))
     }
     default:
       return decide(state, command)
@@ -163,6 +165,7 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
 }
 
 function replacedPassword({ users }: MetadataState, command: Command): string | undefined {
+  if (command.kind === 'endPasswordOverlap') return users.get(command.name)?.oldPassword?.hash
   if (command.kind !== 'addUser' && command.kind !== 'changePassword' && command.kind !== 'deleteUser') return undefined
   const hash = users.get(command.name)?.passwordHash
   return command.kind !== 'deleteUser' && command.passwordHash === hash ? undefined : hash
@@ -227,6 +230,7 @@ export function currentDefinition(state: MetadataState, command: Command): Comma
     }
     case 'addUser':
     case 'changePassword':
+    case 'endPasswordOverlap':
     case 'setUserTags': {
       const user = state.users.get(command.name)
       return user === undefined ? undefined : { kind: 'addUser', ...user }

@@ -3,6 +3,7 @@
 export * from './access/access-lists.ts'
 export * from './access/close-connections.ts'
 export * from './access/own-permissions.ts'
+export * from './access/password-rotation.ts'
 export * from './access/users.ts'
 export * from './cluster/availability.ts'
 export * from './cluster/cluster-nodes.ts'

@@ -23,6 +23,8 @@ export type Connection = Rated<'recv_oct' | 'send_oct'> &
     /** The values that only this protocol has, such as an MQTT client id. */
     readonly protocol_details?: Readonly<Record<string, string | number | boolean>>
     readonly ssl?: boolean
+    /** Present if the client logged in with a password that is not its user's current one. */
+    readonly old_password?: true
     /** The heartbeat interval in seconds. */
     readonly timeout?: number
     /** Unix time in milliseconds. */

@@ -210,7 +210,9 @@ export type TopicPermission = Readonly<Record<keyof TopicPermissionRecord, strin
 
 /** Unix time in milliseconds, or null without a login since the nodes started. */
 export type LastLogin = { readonly last_login?: number | null }
-export type UserRecord = Readonly<ReturnType<typeof userDefinition>> & LastLogin
+/** Unix time in milliseconds. Present while the user's old password is valid. */
+export type PasswordOverlap = { readonly old_password_expires_at?: number }
+export type UserRecord = Readonly<ReturnType<typeof userDefinition>> & LastLogin & PasswordOverlap
 
 export type ShovelJson = Partial<ObjectName> & {
   readonly node?: string

@@ -180,7 +180,7 @@ function loginServices(
   options: BrokerOptions,
 ): Pick<BrokerContext, 'authenticator' | 'failedLogins' | 'logins' | 'apiLogins'> {
   const { metadata, timers, hash, config } = options
-  const authenticator = new Authenticator({ hash, loopbackUsers: config.loopbackUsers })
+  const authenticator = new Authenticator({ hash, clock: options.clock, loopbackUsers: config.loopbackUsers })
   const failover = { timers, withinMs: config.loginFailoverMs }
   const chainOf = (steps: readonly BackendStep[] | undefined): AuthChain | undefined =>
     steps && new AuthChain(authenticator, metadata, steps, failover)

@@ -299,6 +299,7 @@ export class OpenConnection implements SessionHost {
       user: this.login.principal?.name ?? '',
       vhost: this.session?.vhost ?? '',
       authMechanism: this.login.mechanism,
+      usesOldPassword: this.login.usesOldPassword,
       channels: this.session?.channels.size ?? 0,
       connectedAtMs: this.#connectedAtMs,
       blocked: this.session?.blockFacts,

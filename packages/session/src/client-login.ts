@@ -13,6 +13,7 @@ import {
   mayEnter,
   type Principal,
   readCredentials,
+  usesOldPassword,
 } from '@warren/auth'
 import { present, type Result, type VhostName } from '@warren/kernel'
 import type { LimitSlot, ReachedLimit } from '@warren/resources'
@@ -122,6 +123,10 @@ export class ClientLogin {
   assumeUser(mechanism: string, principal: Principal): void {
     this.mechanism = mechanism
     this.principal = principal
+  }
+
+  get usesOldPassword(): boolean {
+    return this.principal !== undefined && usesOldPassword(this.#broker.metadata.current, this.principal)
   }
 
   get hasExpiredToken(): boolean {

@@ -16,6 +16,7 @@ export type ProtocolFacts = Omit<
   | 'user'
   | 'vhost'
   | 'authMechanism'
+  | 'usesOldPassword'
   | 'channels'
   | 'connectedAtMs'
   | 'blocked'

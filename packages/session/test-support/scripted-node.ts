@@ -213,7 +213,7 @@ export class ScriptedNode {
       },
       turn: new Turn(time),
       account: this.memory.open(),
-      authenticator: new Authenticator({ hash: PLAIN_HASH, loopbackUsers: ['guest'] }),
+      authenticator: new Authenticator({ hash: PLAIN_HASH, clock: { wallMs: () => 0 }, loopbackUsers: ['guest'] }),
       failedLogins: new FailedLogins(),
       noteLogin: (fact: object) => events.push(fact),
       connectionLimiter: new ConnectionLimiter({

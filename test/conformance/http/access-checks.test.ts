@@ -150,6 +150,7 @@ test.each<[user: string, request: string, body: unknown, reason: string]>([
   ['ann', 'GET /queues/v/privateR/messages', undefined, 'RESOURCE_LOCKED'],
   ['guest', 'PUT /users/fixed', { password: 'new', tags: '' }, 'Protected users'],
   ['guest', 'DELETE /users/fixed', undefined, 'Protected users'],
+  ['guest', 'DELETE /users/fixed/old-password', undefined, 'Protected users'],
   ['guest', 'POST /definitions', { users: [{ name: 'fixed', password: 'new', tags: '' }] }, 'Protected users'],
   [
     'maker',

@@ -96,6 +96,37 @@ test('a session ends with another password, and with the user', async () => {
   expect(await status(next)).toBe(401)
 })
 
+test('a rotation keeps the old password and its sessions valid until the overlap ends', async () => {
+  const basic = (login: string) => ({ authorization: `Basic ${btoa(login)}` })
+  const api = (method: string, path: string, body?: unknown) =>
+    ask(`/api${path}`, { method, body, headers: basic('guest:guest') })
+  const session = async (password: string) => ({ ...OWN, cookie: (await signIn('rota', password)).split(';')[0] })
+  const statuses = (callers) =>
+    Promise.all(callers.map(async (headers) => (await ask('/api/whoami', { headers, node: 1 })).status))
+  await api('PUT', '/users/rota', { password: 'first', tags: 'management' })
+  const earlier = await session('first')
+  const rotation = { password: 'second', tags: 'management', keep_old_for: '1h' }
+  expect((await api('PUT', '/users/rota', { ...rotation, keep_old_for: 60 })).status).toBe(400)
+  expect((await api('PUT', '/users/rota', rotation)).status).toBe(204)
+  const withOld = [earlier, await session('first'), basic('rota:first')]
+  const withNew = [await session('second'), basic('rota:second')]
+
+  const definitions = await (await api('GET', '/definitions')).json()
+  const exported = definitions.users.find(({ name }) => name === 'rota')
+  expect(Object.keys(exported)).toEqual(['name', 'password_hash', 'hashing_algorithm', 'tags', 'limits'])
+  expect((await api('POST', '/definitions', definitions)).ok).toBe(true)
+  const { old_password_expires_at: expiresAtMs } = await (await api('GET', '/users/rota')).json()
+  expect(expiresAtMs, 'the import has kept the overlap').toBeGreaterThan(Date.now())
+  const plain = await api('PUT', '/dry-run/users/rota', { password: 'second', tags: 'management' })
+  expect((await plain.json()).access).toMatchObject([{ user: 'rota', loses: 'the old password' }])
+  expect(await statuses([...withOld, ...withNew])).toEqual([200, 200, 200, 200, 200])
+
+  expect((await api('DELETE', '/users/nobody/old-password')).status).toBe(404)
+  expect((await api('DELETE', '/users/rota/old-password')).status).toBe(204)
+  expect(await statuses(withOld)).toEqual([401, 401, 401])
+  expect(await statuses(withNew)).toEqual([200, 200])
+})
+
 test('a page of another version finds a script that loads it again, and answers tell which version the node has', async () => {
   const missing = await ask('/console-0123456789.js')
   expect([missing.status, missing.headers.get('cache-control')]).toEqual([200, 'no-cache'])

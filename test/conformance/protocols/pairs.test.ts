@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { open } from '@warren/testkit/clients'
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { type LocalNode, PROTOCOLS, portTaken, until } from '@warren/testkit/nodes'
+import { connect as connectAmqp } from 'amqplib'
 import mqtt from 'mqtt'
 import { connect as connectStream, Offset } from 'rabbitmq-stream-js-client'
 import rhea from 'rhea'
@@ -198,6 +199,31 @@ test.each(NAMES)('a user of an authentication backend publishes over %s', async 
   await cluster.ask(2, '/bindings/%2F/e/amq.topic/q/remote', 'POST', { routing_key: 'remote' })
   await (await CLIENTS[protocol](cluster.node(2), 'remote')).send('remote')
   expect(await connections()).toContainEqual(expect.objectContaining({ user: 'remote' }))
+})
+
+test('every protocol accepts the old password during a rotation, and the operator sees its connections', async () => {
+  const [first, second, third] = [1, 2, 3].map((number) => cluster.node(number))
+  await until('no client is connected', async () => (await connections()).length === 0)
+  await first.mustCtl('add_user', 'rota', 'rota')
+  await first.mustCtl('set_permissions', 'rota', '.*', '.*', '.*')
+  await CLIENTS.amqp091(second, 'rota')
+  await first.mustCtl('change_password', 'rota', 'renewed', '--keep-old-for', '1h')
+  for (const name of NAMES) await CLIENTS[name](third, 'rota')
+  const renewed = await open(third.uri.replace('guest:guest', 'rota:renewed'))
+  onTestFinished(() => renewed.close())
+
+  const listed = await first.list('list_connections', ['old_password'])
+  expect(listed.rows.filter((row) => !row.old_password)).toHaveLength(1)
+  const filtered = await cluster.ask(1, '/connections?old_password=true&page=1')
+  expect(filtered.value.items.map((connection) => connection.old_password)).toEqual(Array(6).fill(true))
+  expect(await second.mustCtl('list_old_passwords')).toMatch(/^rota\t20\S+Z\t6$/m)
+  const effects = await second.mustCtl('clear_old_password', 'rota', '--dry-run')
+  expect(effects).toContain('6 of its connections logged in with the old password')
+
+  await second.mustCtl('clear_old_password', 'rota')
+  await expect(connectAmqp(third.uri.replaceAll('guest', 'rota'))).rejects.toThrow('403')
+  await expect(CLIENTS.mqtt(third, 'rota')).rejects.toThrow('refused')
+  expect(await connections(), 'open connections stay open').toHaveLength(7)
 })
 
 test('STOMP reads a stream from an offset', async () => {

@@ -26,7 +26,11 @@ export const USER_SPECS = inSection('Users', [
     asksPassword: { missingExitCode: EXIT_SOFTWARE },
     result: { kind: 'done', text: () => 'Success' },
   },
-  adapted('change_password', { arguments: [USER, PASSWORD], asksPassword: { missingExitCode: EXIT_SOFTWARE } }),
+  adapted('change_password', {
+    arguments: [USER, PASSWORD],
+    repeatsOption: 'keep-old-for',
+    asksPassword: { missingExitCode: EXIT_SOFTWARE },
+  }),
   {
     name: 'hash_password',
     summary: 'Hashes a password for use in a definitions file',

@@ -84,10 +84,12 @@ export function toRequest(invocation: Invocation, password: string | undefined, 
   const { spec, options, columns, timeoutSeconds } = invocation
   const given = spec.name === 'stop' ? [] : completeNodes(invocation, run)
   const hasVhost = spec.coversAllVhosts !== true || invocation.hasVhost === true
+  const repeated = spec.repeatsOption === undefined ? undefined : options[spec.repeatsOption]
+  const last = [password, repeated].filter((word) => word !== undefined).map(String)
   return {
     command: spec.requestName?.(invocation) ?? spec.name,
     ...(hasVhost && { vhost: invocation.vhost }),
-    arguments: password === undefined ? given : [...given, password],
+    arguments: [...given, ...last],
     options: {
       ...options,
       ...(timeoutSeconds === undefined ? {} : { timeout: limitSeconds(invocation) }),

@@ -91,6 +91,11 @@ export interface CommandSpec {
   readonly aliases?: readonly string[]
   /** The command name that is sent to the node, if it differs from `name`. */
   readonly requestName?: (invocation: Invocation) => string
+  /**
+   * An option whose value is also sent as a last argument, so that a node which does not know the option refuses the
+   * command. Unlike with `requestName`, that node's audit log still recognises the command, and omits its secrets.
+   */
+  readonly repeatsOption?: string
   /** The command takes `--dry-run` and `--confirmation` (`dry-run-spec.ts`). */
   readonly hasDryRun?: true
   readonly section: HelpSection

@@ -1,14 +1,15 @@
 /**
  * Console sessions. A session is a cookie that any node can verify and none stores. For an internal user the cookie is
- * signed, and becomes invalid when it expires, the password changes or the user is deleted. A user of an authentication
- * backend is authenticated again on every request, so that cookie holds the encrypted credentials.
+ * signed, and becomes invalid when it expires, the password of its login stops being valid, or the user is deleted. A
+ * user of an authentication backend is authenticated again on every request, so that cookie holds the encrypted
+ * credentials.
  */
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { TLSSocket } from 'node:tls'
 import { type Credentials, isProxied } from '@warren/auth'
 import type { UserName } from '@warren/kernel'
-import type { UserRecord } from '@warren/model'
+import { type UserRecord, validPasswordHashes } from '@warren/model'
 import type { AppControl } from '@warren/operations'
 import { clientAddress } from '../http/client-address.ts'
 import { badRequest, HttpError } from '../http/http-error.ts'
@@ -38,6 +39,8 @@ const RENEWED_BEFORE_MS = 30_000
 /** The content of an encrypted cookie. After single sign-on, the password is the access token. */
 type BackendLogin = readonly [user: string, password: string, grant?: Omit<Grant, 'token'>]
 
+type Signed = Pick<UserRecord, 'name' | 'passwordHash'>
+
 export class Sessions {
   readonly #options: SessionOptions
   readonly #cipher: CookieCipher
@@ -49,8 +52,8 @@ export class Sessions {
     this.#cipher = cipher
   }
 
-  /** Returns the `set-cookie` header for an internal user who has just authenticated. */
-  async begin(app: AppControl, request: IncomingMessage, user: UserRecord): Promise<string> {
+  /** Returns the `set-cookie` header for an internal user who has just authenticated with this hash's password. */
+  async begin(app: AppControl, request: IncomingMessage, user: Signed): Promise<string> {
     const endsAt = this.#endsAt()
     const value = `${Buffer.from(user.name).toString('base64url')}.${endsAt}.${await this.#sign(user, endsAt)}`
     return this.#cookie(app, request, value, endsAt)
@@ -91,8 +94,7 @@ export class Sessions {
     }
     const user = app.metadata.user(Buffer.from(name, 'base64url').toString() as UserName) // Looked up.
     if (user === undefined) return undefined
-    const [given, expected] = [Buffer.from(signature), Buffer.from(await this.#sign(user, endsAt))]
-    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined
+    if (!(await this.#isSigned(user, endsAt, signature))) return undefined
     requireConsoleHeader(request)
     const peerHost = clientAddress(request)
     const admitted = app.admit(user.name, peerHost, isProxied(request.headers))
@@ -159,7 +161,16 @@ export class Sessions {
     return this.#cookie(app, request, value, endsAt)
   }
 
-  async #sign({ name, passwordHash }: UserRecord, endsAt: string): Promise<string> {
+  async #isSigned(user: UserRecord, endsAt: string, signature: string): Promise<boolean> {
+    const given = Buffer.from(signature)
+    for (const passwordHash of validPasswordHashes(user, Date.now())) {
+      const expected = Buffer.from(await this.#sign({ name: user.name, passwordHash }, endsAt))
+      if (given.length === expected.length && timingSafeEqual(given, expected)) return true
+    }
+    return false
+  }
+
+  async #sign({ name, passwordHash }: Signed, endsAt: string): Promise<string> {
     const hmac = createHmac('sha256', await this.#cipher.key())
     return hmac.update(JSON.stringify([name, endsAt, passwordHash])).digest('base64url')
   }

@@ -102,12 +102,11 @@ export class SignIn {
     const credentials = { user: textOf(username, 'username'), password: textOf(password, 'password') }
     const caller = await authenticate(app, request, credentials)
     requireTag(caller, 'management')
-    const { name, tags } = caller.user
-    const record = caller.user.permissions === undefined ? app.metadata.user(name) : undefined
+    const { name, tags, permissions, password: verified } = caller.user
     const cookie =
-      record === undefined
+      permissions !== undefined || verified === undefined
         ? await this.#sessions.beginForBackend(app, request, credentials)
-        : await this.#sessions.begin(app, request, record)
+        : await this.#sessions.begin(app, request, { name, passwordHash: verified.matchedHash })
     return { kind: 'json', value: { name, tags }, headers: { 'set-cookie': cookie } }
   }
 

@@ -73,7 +73,8 @@ export function importRefusals(call: Call): ActingUser['refusalOf'] {
     if (command.kind === 'setOperatorPolicy' && call.restrictions.refusesOperatorPolicyChanges) {
       return 'Broker settings disallow editing of operator policies'
     }
-    const changesUser = command.kind === 'changePassword' || command.kind === 'setUserTags'
+    const changesUser =
+      command.kind === 'changePassword' || command.kind === 'endPasswordOverlap' || command.kind === 'setUserTags'
     return changesUser && isProtected(call, command.name) ? PROTECTED_USER : undefined
   }
 }

@@ -67,7 +67,10 @@ const CONSUMERS_QUERY = { ...RATES_QUERY, queue: QUERY_TEXT.describe('Only consu
 const LIST_CONNECTIONS = {
   GET: adapterEndpoint(listClients, (call) => clientsReply(call, 'connections'), {
     summary: 'List connections',
-    query: CONNECTIONS_QUERY,
+    query: {
+      ...CONNECTIONS_QUERY,
+      old_password: QUERY_TEXT.describe('With true, only the connections that use a replaced password'),
+    },
   }),
 }
 const LIST_CHANNELS = {
@@ -158,6 +161,7 @@ async function clientsReply(call: Call, what: What): Promise<Reply> {
   const isByOwnName = what === 'connections' && ['name', 'application'].some((name) => query.has(name))
   const columns = ['pid', 'name', 'user', 'vhost', ...(isByOwnName ? ['user_provided_name', 'details'] : [])]
   if (key !== undefined) columns.push(key)
+  if (what === 'connections' && query.has('old_password')) columns.push('old_password')
   const all = await rowsOf(call, what, { columns })
   const matches = nameFilter(query)
   const wanted = all.filter((row) => isNamed(row, matches))
@@ -179,11 +183,14 @@ async function rowsOf(
   return what === 'connections' ? rows.filter(applicationFilter(call.query)) : rows
 }
 
-/** Filters by the query parameters `application` and `user`. */
+/** Filters by the query parameters `application`, `user` and `old_password`. */
 function applicationFilter(query: URLSearchParams): (row: Row) => boolean {
   const [application, user] = [query.get('application'), query.get('user')]
+  const isOnlyOld = query.get('old_password') === 'true'
   return (row) =>
-    (user === null || row['user'] === user) && (application === null || applicationOfRow(row) === application)
+    (user === null || row['user'] === user) &&
+    (application === null || applicationOfRow(row) === application) &&
+    (!isOnlyOld || row['old_password'] === true)
 }
 
 async function consumersJson(call: Call): Promise<Items> {

@@ -1,7 +1,13 @@
 /** Users and their permissions. */
 
 import type { UserName } from '@warren/kernel'
-import type { Json, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
+import {
+  type Json,
+  type PermissionRecord,
+  type TopicPermissionRecord,
+  type UserRecord,
+  validOldPassword,
+} from '@warren/model'
 import {
   type ActionError,
   type ActionInput,
@@ -23,7 +29,7 @@ import {
   updateUser,
   userDefinition,
 } from '@warren/operations'
-import type { LastLogin, UserPermission } from '@warren/operations/types'
+import type { LastLogin, PasswordOverlap, UserPermission } from '@warren/operations/types'
 import { z } from 'zod'
 import { actionEndpoint, adapterEndpoint, listEndpoint, perform, performAtPath } from '../endpoint/action-endpoint.ts'
 import { tagList } from '../endpoint/body-fields.ts'
@@ -39,6 +45,10 @@ const USER_BODY = z.object({
   tags: required(TAG_LIST),
   password: z.string().optional(),
   password_hash: z.string().optional().describe('In base64; cannot be combined with password'),
+  keep_old_for: z
+    .string()
+    .optional()
+    .describe('Also accepts the present password for this time, such as 30m, 24h or 7d'),
 })
 const USERS_BODY = z.object({ users: z.array(z.string()) })
 const PATTERN = z.string().describe('A regular expression')
@@ -123,8 +133,9 @@ async function lastLogins(call: Call): Promise<(user: UserRecord) => LastLogin> 
   return ({ name }) => ({ last_login: last.get(name) ?? null })
 }
 
-function userJson({ app, isConsole }: Call, user: UserRecord): ReturnType<typeof userDefinition> {
-  const shown = userDefinition(app.metadata, user)
+function userJson({ app, isConsole }: Call, user: UserRecord): ReturnType<typeof userDefinition> & PasswordOverlap {
+  const old = validOldPassword(user, Date.now())
+  const shown = { ...userDefinition(app.metadata, user), ...(old && { old_password_expires_at: old.expiresAtMs }) }
   return isConsole && shown.password_hash !== '' ? { ...shown, password_hash: STORED } : shown
 }
 
@@ -155,7 +166,8 @@ async function putUser(call: Call, body: JsonObject): Promise<Reply> {
     await perform(call, addUser, user)
     return CREATED
   }
-  await perform(call, updateUser, user)
+  const overlap = body['keep_old_for'] == null ? {} : { keepOldFor: textOf(body['keep_old_for'], 'keep_old_for') }
+  await perform(call, updateUser, { ...user, ...overlap })
   return NO_CONTENT
 }
 

@@ -66,6 +66,7 @@ export function connectionJson(row: Row, { app, growthOf }: RowContext): JsonObj
     type: 'network',
     user_who_performed_action: row['user'] ?? '',
     ...(ownName === undefined ? {} : { user_provided_name: ownName }),
+    ...(row['old_password'] === true ? { old_password: true } : {}),
     ...(row['state'] === 'blocked' ? pick(row, 'blocked_since blocked_reason') : {}),
     ...growthOf(`connection ${String(row['pid'])}`, bytes).details(bytes, 'data_rates'),
   }

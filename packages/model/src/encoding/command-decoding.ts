@@ -76,8 +76,13 @@ const READERS: Readers = {
     return { kind: 'deleteUser', name: embedded<'DeleteUser'>(command.deleteUser).name as UserName }
   },
   changePassword(command) {
-    const { name, passwordHash } = embedded<'ChangePassword'>(command.changePassword)
-    return { kind: 'changePassword', name: name as UserName, passwordHash }
+    const { name, passwordHash, keepOldUntilMs } = embedded<'ChangePassword'>(command.changePassword)
+    const overlap = keepOldUntilMs == null ? {} : { keepOldUntilMs: wireInteger(keepOldUntilMs) }
+    return { kind: 'changePassword', name: name as UserName, passwordHash, ...overlap }
+  },
+  endPasswordOverlap(command) {
+    const { name } = embedded<'EndPasswordOverlap'>(command.endPasswordOverlap)
+    return { kind: 'endPasswordOverlap', name: name as UserName }
   },
   setUserTags(command) {
     const { name, tags } = embedded<'SetUserTags'>(command.setUserTags)

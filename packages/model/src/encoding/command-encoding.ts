@@ -27,6 +27,7 @@ const WRITERS: Writers = {
   addUser: (command) => ({ addUser: writeUser(command) }),
   deleteUser: (command) => ({ deleteUser: command }),
   changePassword: (command) => ({ changePassword: command }),
+  endPasswordOverlap: (command) => ({ endPasswordOverlap: command }),
   setUserTags: (command) => ({ setUserTags: { name: command.name, tags: [...command.tags] } }),
   setPermissions: (command) => ({ setPermissions: command }),
   clearPermissions: (command) => ({ clearPermissions: command }),

@@ -318,7 +318,10 @@ export function writeUser(user: UserRecord): Written<'AddUser'> {
 }
 
 export function readUser(message: Read<'AddUser'>): UserRecord {
-  return { name: message.name as UserName, passwordHash: message.passwordHash, tags: message.tags }
+  const user = { name: message.name as UserName, passwordHash: message.passwordHash, tags: message.tags }
+  if (message.oldPassword == null) return user
+  const { hash, expiresAtMs } = embedded<'OldPassword'>(message.oldPassword)
+  return { ...user, oldPassword: { hash, expiresAtMs: wireInteger(expiresAtMs) } }
 }
 
 export function readPermission(message: Read<'Permission'>): PermissionRecord {

@@ -107,8 +107,9 @@ export function vhostBytes({ name, description, tags }: VhostRecord): number {
   return VHOST_BYTES + textBytes(name, description) + jsonBytes(tags)
 }
 
-export function userBytes({ name, passwordHash, tags }: UserRecord): number {
-  return PLAIN_RECORD_BYTES + textBytes(name, passwordHash) + jsonBytes(tags)
+export function userBytes({ name, passwordHash, tags, oldPassword }: UserRecord): number {
+  const oldBytes = oldPassword === undefined ? 0 : PLAIN_RECORD_BYTES + textBytes(oldPassword.hash)
+  return PLAIN_RECORD_BYTES + textBytes(name, passwordHash) + jsonBytes(tags) + oldBytes
 }
 
 /** The compiled patterns are not included, because a cache of limited size holds them. */

@@ -4,8 +4,9 @@
  * MERGE-1 Definitions are merged only if both sides remember all their changes since the fork. A losing side that does
  * not stays a separate cluster (`PartitionMerge`), unless the other side was promoted: it then proposes the rest. If
  * the winning side does not, an outdated definition cannot be told from a new one, so only revocations of access are proposed.
- * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced. If both sides
- * changed a user or its permissions, it keeps only the tags and permissions that both allow (revoked-access.ts).
+ * MERGE-2 No merge leaves a user that either side deleted, or a password that either side replaced, except as an old
+ * password that both sides still accept. If both sides changed a user or its permissions, it keeps only the tags and
+ * permissions that both allow (revoked-access.ts).
  */
 
 import { forkIndex, type LineageStart } from '../history/lineage.ts'
@@ -16,7 +17,7 @@ import type { MetadataState } from '../state/state.ts'
 import { revocationsInVhost, type VhostDeletion, vhostDeletionsOf } from './deleted-vhosts.ts'
 import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
-import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
+import { asRevocation, grantsToReplacement, liftsRestriction, withoutUnsupportedOldPassword } from './revoked-access.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
 import { isInUse } from './used-queues.ts'
 
@@ -73,7 +74,7 @@ export function prepareMerge(
   const skipped: MergeDefinition[] = []
   const addressed = withOwnUids(state, withoutKnownDeletions(withoutUndoneDeletions(definitions), known))
   for (const lost of withPositionsFirst(state, withNamesFreedFirst(state, addressed))) {
-    const merged = recent.withSharedChanges(lost)
+    const merged = recent.withSharedChanges(withoutUnsupportedOldPassword(state, lost))
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
     const hashes = (command.kind === 'addUser' && formerPasswords.get(command.name)) || []

@@ -1,6 +1,7 @@
 /**
  * The exceptions to the rule that the winning side's change stays (decision 0018): a user that the losing side deleted is
- * deleted, a password that it replaced is replaced, and a user keeps only the tags and permissions that both sides allow.
+ * deleted, a password that it replaced is replaced, and a user keeps only the tags, permissions and old password that
+ * both sides allow.
  *
  * The exceptions are made in what a node proposes, so replicas of all versions apply the same commands.
  */
@@ -8,9 +9,12 @@
 import { followsOldRule } from '../formats/old-rules.ts'
 import { compilePattern } from '../patterns/pattern.ts'
 import type { Command, MergeDefinition } from '../schema/command.ts'
+import type { OldPassword, UserRecord } from '../schema/record.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
+import { hasSameOldPassword, withOldPassword } from '../users/old-password.ts'
 
 /** What the losing side knows about a user beyond its last change. */
 export interface LostUser {
@@ -52,8 +56,30 @@ export function asRevocation(
   const isFormer = isSuperseded && !own?.formerPasswords?.includes(command.passwordHash)
   const { passwordHash } = isFormer ? command : user
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
-  if (passwordHash === user.passwordHash && tags.length === user.tags.length) return undefined
-  return { ...overriding, command: { ...command, passwordHash, tags }, isRecreated: false }
+  const oldPassword = isAnotherUser && !isFormer ? user.oldPassword : commonOldPassword(user, command, passwordHash)
+  const left = withOldPassword({ name: user.name, passwordHash, tags }, oldPassword)
+  const isSame = passwordHash === user.passwordHash && tags.length === user.tags.length
+  if (isSame && hasSameOldPassword(user, left)) return undefined
+  return { ...overriding, command: { kind: 'addUser', ...left }, isRecreated: false }
+}
+
+/** Returns the password beside `currentHash` that both sides accept, for as long as both accept it. */
+function commonOldPassword(own: UserRecord, lost: UserRecord, currentHash: string): OldPassword | undefined {
+  const acceptedUntilMs = ({ passwordHash, oldPassword }: UserRecord, hash: string): number => {
+    if (hash === passwordHash) return Number.POSITIVE_INFINITY
+    return hash === oldPassword?.hash ? oldPassword.expiresAtMs : 0
+  }
+  return [own, lost]
+    .flatMap(({ oldPassword }) => (oldPassword === undefined ? [] : [oldPassword.hash]))
+    .map((hash) => ({ hash, expiresAtMs: Math.min(acceptedUntilMs(own, hash), acceptedUntilMs(lost, hash)) }))
+    .find(({ hash, expiresAtMs }) => hash !== currentHash && expiresAtMs > 0)
+}
+
+/** A flag that only the losing side has enabled is not merged, so the winning side may be unable to store an old password. */
+export function withoutUnsupportedOldPassword({ featureFlags }: MetadataState, lost: MergeDefinition): MergeDefinition {
+  const { command } = lost
+  if (command.kind !== 'addUser' || hasCapability(featureFlags, 'passwordRotation')) return lost
+  return { ...lost, command: { kind: 'addUser', ...withOldPassword(command, undefined) } }
 }
 
 /**

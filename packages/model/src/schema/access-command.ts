@@ -17,6 +17,14 @@ export interface ChangePassword {
   readonly name: UserName
   /** The empty hash disables password authentication. */
   readonly passwordHash: string
+  /** The replaced password stays valid until this Unix time. Needs the capability `passwordRotation`. */
+  readonly keepOldUntilMs?: number
+}
+
+/** Removes the user's old password, if there is one. */
+export interface EndPasswordOverlap {
+  readonly kind: 'endPasswordOverlap'
+  readonly name: UserName
 }
 
 export interface SetUserTags {
@@ -51,6 +59,7 @@ export type AccessCommand =
   | AddUser
   | DeleteUser
   | ChangePassword
+  | EndPasswordOverlap
   | SetUserTags
   | SetPermissions
   | ClearPermissions

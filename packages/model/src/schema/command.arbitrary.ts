@@ -134,6 +134,13 @@ const operatorCommands: fc.Arbitrary<Command>[] = [
   fc.record({ kind: fc.constant('addUser' as const), name: users, passwordHash: fc.string(), tags }),
   fc.record({ kind: fc.constant('deleteUser' as const), name: users }),
   fc.record({ kind: fc.constant('changePassword' as const), name: users, passwordHash: fc.string() }),
+  fc.record({
+    kind: fc.constant('changePassword' as const),
+    name: users,
+    passwordHash: fc.string(),
+    keepOldUntilMs: fc.maxSafeNat(),
+  }),
+  fc.record({ kind: fc.constant('endPasswordOverlap' as const), name: users }),
   fc.record({ kind: fc.constant('setUserTags' as const), name: users, tags }),
   fc.record({
     kind: fc.constant('setPermissions' as const),

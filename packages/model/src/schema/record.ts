@@ -404,6 +404,14 @@ export interface UserRecord {
    */
   readonly passwordHash: string
   readonly tags: readonly string[]
+  /** It stays in the record after it has expired, until the next change of the password. */
+  readonly oldPassword?: OldPassword
+}
+
+/** The password that a rotation has replaced. It is accepted until `expiresAtMs`, by the clock of the client's node. */
+export interface OldPassword {
+  readonly hash: string
+  readonly expiresAtMs: number
 }
 
 /** Three unanchored regular expressions; the empty one matches only the empty name. */

@@ -30,6 +30,7 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   addUser: ({ name }) => ['user', name],
   deleteUser: ({ name }) => ['user', name],
   changePassword: ({ name }) => ['user', name],
+  endPasswordOverlap: ({ name }) => ['user', name],
   setUserTags: ({ name }) => ['user', name],
   setPermissions: ({ user, vhost }) => ['permissions', user, vhost],
   clearPermissions: ({ user, vhost }) => ['permissions', user, vhost],

@@ -173,7 +173,7 @@ export function memberKey(id: NodeId): string {
 
 /** The `deletion` of the record in which `command` follows `known`. */
 function lastDeletion(known: RecentDefinition, { kind }: Command): RecentDefinition['deletion'] {
-  if (kind === 'changePassword' || kind === 'setUserTags') return known.deletion
+  if (kind === 'changePassword' || kind === 'endPasswordOverlap' || kind === 'setUserTags') return known.deletion
   // Only a merge adds a user that exists, and the other side may have deleted that user again.
   const id = (kind === 'addUser' || kind === 'addVhost') && deletes(known.command) ? known.seen.at(-1) : undefined
   return id === undefined ? undefined : { id, changedAt: known.changedAt }

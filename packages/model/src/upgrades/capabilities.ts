@@ -33,6 +33,7 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
   },
+  passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

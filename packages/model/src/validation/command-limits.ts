@@ -62,6 +62,7 @@ const LIMITS: Limits = {
   unbind: null,
   deleteVhost: null,
   deleteUser: null,
+  endPasswordOverlap: null,
   clearPermissions: null,
   clearTopicPermissions: null,
   clearPolicy: null,

@@ -10,12 +10,17 @@ import { parseName } from '../registry/entry-points.ts'
 import { EXCHANGE, STRINGS, USER, VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 import { withoutLockout } from './last-administrator.ts'
+import { rotationCommand } from './password-rotation.ts'
 
 /** `password` takes precedence. An empty password or hash disables password authentication. */
 const CREDENTIALS = { password: z.string().optional(), passwordHash: z.string().optional() }
 const SUBJECT = { user: USER, vhost: VHOST }
 const USER_NAME = { name: 'username', text: 'Name of the user', field: 'name', parse: parseName('user') } as const
 const PASSWORD = { name: 'password', text: 'Password of the user' } as const
+const KEEP_OLD = {
+  flags: '--keep-old-for <duration>',
+  text: 'also accepts the old password for this time, such as 30m, 24h or 7d',
+} as const
 const PERMITTED_USER = { name: 'username', text: 'Name of the user', field: 'user', parse: parseName('user') } as const
 const WRITE = { name: 'write', text: 'Write permission pattern' } as const
 const READ = { name: 'read', text: 'Read permission pattern' } as const
@@ -66,7 +71,12 @@ export const hashPassword = defineAction({
   route: { at: 'POST /auth/hash_password', section: 'Users and permissions', responds: 'json', wrapIn: 'ok' },
 })
 
-const USER_CHANGE = z.object({ name: USER, ...CREDENTIALS, tags: STRINGS.optional() })
+const USER_CHANGE = z.object({
+  name: USER,
+  ...CREDENTIALS,
+  keepOldFor: z.string().optional(),
+  tags: STRINGS.optional(),
+})
 
 export const updateUser = defineAction({
   name: 'updateUser',
@@ -81,21 +91,27 @@ export const updateUser = defineAction({
   async dryRun(context, change) {
     const commands = await updateCommands(context, change)
     if (!commands.ok) return commands
-    // The same password gets a new salt, which is no loss.
-    const stored = context.app.metadata.user(change.name)?.passwordHash ?? ''
-    const isSame =
-      stored !== '' && change.password !== undefined && context.node.verifyPassword(stored, change.password)
-    return effectsOfCommands(
-      context,
-      commands.value.filter(({ kind }) => !isSame || kind !== 'changePassword'),
-    )
+    const { name, password, keepOldFor } = change
+    const { passwordHash: stored = '', oldPassword } = context.app.metadata.user(name) ?? {}
+    const isSame = stored !== '' && password !== undefined && context.node.verifyPassword(stored, password)
+    if (!isSame || keepOldFor !== undefined) return effectsOfCommands(context, commands.value)
+    // The same password gets a new salt, which loses only the old password.
+    const others = commands.value.filter(({ kind }) => kind !== 'changePassword')
+    return effectsOfCommands(context, oldPassword ? [{ kind: 'endPasswordOverlap', name }, ...others] : others)
   },
   commands: [
     {
       name: 'change_password',
       section: 'Users',
       summary: 'Changes the user password',
-      arguments: [USER_NAME, PASSWORD],
+      usage: '<username> <password> [--keep-old-for <duration>]',
+      // ctl repeats the option as an argument, which a node that would ignore the option refuses.
+      arguments: [
+        USER_NAME,
+        PASSWORD,
+        { name: 'duration', text: KEEP_OLD.text, field: 'keepOldFor', isOptional: true },
+      ],
+      options: [KEEP_OLD],
       banner: 'Changing password for user "<username>" ...',
       refusesEmpty: 'user',
       hasJsonErrors: true,
@@ -272,11 +288,15 @@ async function updateCommands(
   context: ActionContext,
   change: z.output<typeof USER_CHANGE>,
 ): Promise<Outcome<readonly Command[]>> {
-  const { name, password, passwordHash, tags } = change
+  const { name, password, passwordHash, keepOldFor, tags } = change
   const hash = password === undefined ? ok(passwordHash) : hashOf(context.node, password)
   if (!hash.ok) return hash
   const commands: Command[] = []
-  if (hash.value !== undefined) commands.push({ kind: 'changePassword', name, passwordHash: hash.value })
+  if (keepOldFor !== undefined) {
+    const rotation = await rotationCommand(context, { name, password, passwordHash: hash.value, keepOldFor })
+    if (!rotation.ok) return rotation
+    commands.push(rotation.value)
+  } else if (hash.value !== undefined) commands.push({ kind: 'changePassword', name, passwordHash: hash.value })
   if (tags !== undefined) commands.push({ kind: 'setUserTags', name, tags: [...new Set(tags)] })
   return withoutLockout(context, commands)
 }

@@ -1,5 +1,12 @@
 /** The passwords, tags and permissions that users lose. */
-import type { Metadata, MetadataEvent, PermissionRecord, TopicPermissionRecord, UserRecord } from '@warren/model'
+import {
+  type Metadata,
+  type MetadataEvent,
+  type PermissionRecord,
+  type TopicPermissionRecord,
+  type UserRecord,
+  validOldPassword,
+} from '@warren/model'
 import type { AccessEffect, FoundEffects } from '../registry/effects.ts'
 
 const PASSWORD_NOTE =
@@ -21,13 +28,25 @@ export function accessEffects(metadata: Metadata, events: readonly MetadataEvent
 }
 
 function userLosses(before: UserRecord, after: UserRecord): readonly AccessEffect[] {
-  const password =
-    after.passwordHash === '' ? 'the password, and can no longer log in with one' : 'the present password'
   const losses = [
-    ...(before.passwordHash !== '' && before.passwordHash !== after.passwordHash ? [password] : []),
+    ...passwordLoss(before, after),
+    ...oldPasswordLoss(before, after),
     ...before.tags.filter((tag) => !after.tags.includes(tag)).map((tag) => `the tag ${tag}`),
   ]
   return losses.map((loses) => ({ user: before.name, vhost: null, loses }))
+}
+
+function passwordLoss(before: UserRecord, after: UserRecord): readonly string[] {
+  if (before.passwordHash === '' || before.passwordHash === after.passwordHash) return []
+  if (after.passwordHash === '') return ['the password, and can no longer log in with one']
+  return [after.oldPassword === undefined ? 'the present password' : 'the present password, when the overlap ends']
+}
+
+export function oldPasswordLoss(before: UserRecord, after: UserRecord): readonly string[] {
+  const old = validOldPassword(before, Date.now())
+  if (old === undefined || old.hash === after.passwordHash) return []
+  if (old.hash !== after.oldPassword?.hash) return ['the old password']
+  return after.oldPassword.expiresAtMs < old.expiresAtMs ? ['the old password, earlier than planned'] : []
 }
 
 function permissionLosses(metadata: Metadata, event: MetadataEvent): readonly AccessEffect[] {

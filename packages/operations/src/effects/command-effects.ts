@@ -9,7 +9,7 @@ import type { AppControl, NodeControl } from '../node/node-control.ts'
 import { type ActionContext, type Outcome, seesVhost } from '../registry/action.ts'
 import { combinedEffects, type FoundEffects, type NamedObject, type ObjectEffect } from '../registry/effects.ts'
 import { accessEffects } from './access-effects.ts'
-import { closingEffects, listConnections, revocationEffects } from './connection-effects.ts'
+import { closingEffects, listConnections, oldPasswordEffects, revocationEffects } from './connection-effects.ts'
 import { limitEffects } from './limit-effects.ts'
 import { linkEffects } from './link-effects.ts'
 import { changeEffects, type QueueChange } from './queue-changes.ts'
@@ -54,6 +54,7 @@ export async function effectsOfTrial(context: ActionContext, trial: Trial): Prom
     limitEffects(context, trial),
     endedConnections(context, events),
     revocationEffects(context, trial),
+    oldPasswordEffects(context, trial),
   ])
   const deleted = { objects: events.flatMap(deletedObjects) }
   return visibleEffects(context, combinedEffects(deleted, ...parts, accessEffects(metadata, events)))

@@ -7,6 +7,7 @@ import type { Place } from '../node/node-control.ts'
 import { queueOwner } from '../queues/queue-view.ts'
 import { combinedEffects, type FoundEffects, type ObjectEffect, type UnknownEffect } from '../registry/effects.ts'
 import { membersOf, runOnAllNodes } from '../registry/run-action.ts'
+import { oldPasswordLoss } from './access-effects.ts'
 import { deletionEffects, type QueueDeletion } from './queue-deletions.ts'
 import type { Trial } from './trial.ts'
 
@@ -125,4 +126,32 @@ export async function revocationEffects(place: Place, { events, metadata }: Tria
     'the consumers that lose their read permission, and their auto-delete queues, because a node did not respond'
   const unknown = isComplete ? [] : [{ object: { kind: 'node', vhost: null, name: place.node.name }, text } as const]
   return combinedEffects({ objects, unknown }, await deletionEffects(place, abandonedQueues(place, consumers, ends)))
+}
+
+/** The end of an overlap closes no connection, but the clients that still have the old password cannot reconnect. */
+export async function oldPasswordEffects(place: Place, { events }: Trial): Promise<FoundEffects> {
+  const users = events.flatMap((event) =>
+    event.kind === 'userChanged' && oldPasswordLoss(event.before, event.user).length > 0 ? [event.user.name] : [],
+  )
+  if (users.length === 0) return {}
+
+  const { countOf, warnings } = await countOldPasswordUse(place)
+  const objects = users.flatMap((name): readonly ObjectEffect[] => {
+    const count = countOf(name)
+    const reason = `${count} of its connections logged in with the old password, and need the new one to reconnect`
+    return count === 0 ? [] : [{ object: { kind: 'user', vhost: null, name }, change: 'harmed', reason }]
+  })
+  const text = 'the connections that use an old password, because a node did not respond'
+  const object = { kind: 'node', vhost: null, name: place.node.name } as const
+  return { objects, unknown: warnings.length === 0 ? [] : [{ object, text }] }
+}
+
+/** Counts each user's connections that logged in with a replaced password. A warning names a node that did not respond. */
+export async function countOldPasswordUse(
+  place: Place,
+): Promise<{ countOf(user: UserName): number; warnings: readonly string[] }> {
+  const { rows, warnings } = await gatherRows(place, { what: 'connections', columns: ['user', 'old_password'] })
+  const withOld = rows.filter((row) => row['old_password'] === true)
+  const byUser = Map.groupBy(withOld, (row) => row['user'])
+  return { countOf: (user) => byUser.get(user)?.length ?? 0, warnings }
 }

@@ -51,6 +51,7 @@ export const CONNECTION_COLUMNS: Columns<ConnectionItem> = {
   send_pend: ({ facts }) => facts.sendPending,
   connected_at: ({ facts }) => facts.connectedAtMs,
   // The remaining columns are not in RabbitMQ's list. The HTTP API uses them.
+  old_password: ({ facts }) => facts.usesOldPassword,
   user_provided_name: ({ facts }) => textOf(facts, 'connection_name'),
   client: ({ facts }) => [textOf(facts, 'product'), textOf(facts, 'version')].join(' ').trim(),
   protocol_label: ({ facts }) => facts.protocolLabel,

@@ -19,7 +19,7 @@ const PUBLIC_ARGUMENTS = new Map([
   ['migrate', 1],
 ])
 /** The options that decide what a command has changed. None of them is a secret. */
-const RECORDED_OPTIONS = ['dry-run', 'force', 'cancel', 'all', 'queue']
+const RECORDED_OPTIONS = ['dry-run', 'force', 'cancel', 'all', 'queue', 'keep-old-for']
 /** When a name is omitted, a URL or a JSON value moves into its position. */
 const NOT_A_NAME = /^\s*[{["]|:/
 

@@ -3,6 +3,7 @@ import { type PlainTable, tableToPlain } from '@warren/codec'
 import {
   type BindingRecord,
   DETACHED_COPY,
+  hasSameOldPassword,
   type MetadataEvent,
   type ParameterRecord,
   type PolicyRecord,
@@ -117,8 +118,10 @@ function bindingHeaders({ vhost, source, destination, routingKey, arguments: dec
   }
 }
 
-function userChanges({ name, tags, passwordHash }: UserRecord, before: UserRecord): readonly BrokerEvent[] {
-  if (passwordHash === before.passwordHash) return [['user.tags.set', { name, tags }]]
+function userChanges(user: UserRecord, before: UserRecord): readonly BrokerEvent[] {
+  const { name, tags, passwordHash } = user
+  if (passwordHash === before.passwordHash && hasSameOldPassword(user, before))
+    return [['user.tags.set', { name, tags }]]
   return [[passwordHash === '' ? 'user.password.cleared' : 'user.password.changed', { name }]]
 }
 

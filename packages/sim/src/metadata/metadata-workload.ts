@@ -4,7 +4,7 @@
  */
 import type { ProposeOutcome } from '@warren/cluster'
 import type { Lineage, QueueName, UserName, VhostName } from '@warren/kernel'
-import type { Command, Metadata } from '@warren/model'
+import { type Command, type Metadata, validPasswordHashes } from '@warren/model'
 import type { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
@@ -102,7 +102,9 @@ export class MetadataWorkload {
         this.#world.fail(`the deleted ${user} is back on ${name}`)
       }
       for (const [user, change] of replaced) {
-        if (metadata.user(user as UserName)?.passwordHash !== FIRST_PASSWORD || !isRevoked(change)) continue
+        const record = metadata.user(user as UserName)
+        const isValid = record !== undefined && validPasswordHashes(record, 0).includes(FIRST_PASSWORD)
+        if (!isValid || !isRevoked(change)) continue
         this.#world.fail(`the former password of ${user} is valid on ${name}`)
       }
       for (const [first, change] of renamed) {
@@ -171,13 +173,18 @@ export class MetadataWorkload {
     })
   }
 
-  /** Revokes the oldest user's access while a node of another side changes that user's tags (MERGE-2). */
+  /** Revokes the oldest user's access while a node of another side changes its tags or rotates its password (MERGE-2). */
   #revoke(node: MetadataNode): void {
     const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
     const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.current.user(user)))
     if (other === undefined || name === undefined) return
     this.#toRevoke.delete(name)
-    this.#propose(other, { kind: 'setUserTags', name, tags: ['monitoring'] }, () => {})
+    const rotation: Command = { kind: 'changePassword', name, passwordHash: 'second', keepOldUntilMs: 1 }
+    this.#propose(
+      other,
+      this.#world.chance(0.5) ? rotation : { kind: 'setUserTags', name, tags: ['monitoring'] },
+      () => {},
+    )
     const deletes = this.#world.chance(0.5)
     const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
     this.#propose(node, command, (outcome) => {

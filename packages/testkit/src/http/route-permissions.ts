@@ -273,6 +273,7 @@ const BY_TAG: readonly Row[] = [
     GET /mqtt/retained/:vhost
     GET DELETE /mqtt/retained/:vhost/:name
     GET /migration/verification
+    DELETE /users/:user/old-password
     GET /limits/users
     GET /limits/users/:user
     POST /permission-preview

@@ -29,6 +29,10 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
   }),
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'packages/model/src/users/old-password.test.ts', {
+    'conflict-restores-an-old-password': ['isAnotherUser && !isFormer', 'true', 'MERGE-2'],
+    'conflict-extends-an-overlap': ['Math.min(acceptedUntilMs', 'Math.max(acceptedUntilMs'],
+  }),
   ...faultsIn('merge', 'packages/salvage/src/file-attempts.ts', 'packages/salvage/src/salvager.test.ts', {
     'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],
   }),

@@ -9,6 +9,7 @@ import type {
   ClearPermissions,
   ClearTopicPermissions,
   DeleteUser,
+  EndPasswordOverlap,
   SetPermissions,
   SetTopicPermissions,
   SetUserTags,
@@ -17,6 +18,7 @@ import type { DomainError } from '../../schema/domain-error.ts'
 import { USER_LIMITS } from '../../schema/parameters.ts'
 import { change, type Decision, keep, refuse } from '../../state/decision.ts'
 import { type MetadataState, parameterKey } from '../../state/state.ts'
+import { withChangedPassword, withOldPassword } from '../../users/old-password.ts'
 
 export function decideAddUser(state: MetadataState, command: AddUser): Decision {
   const { name, passwordHash, tags } = command
@@ -44,8 +46,15 @@ export function decideDeleteUser(state: MetadataState, command: DeleteUser): Dec
 export function decideChangePassword(state: MetadataState, command: ChangePassword): Decision {
   const user = state.users.get(command.name)
   if (user === undefined) return refuse({ kind: 'noSuchUser', user: command.name })
-  if (user.passwordHash === command.passwordHash) return keep()
-  return change((target) => target.putUser({ ...user, passwordHash: command.passwordHash }))
+  const changed = withChangedPassword(user, command)
+  return changed === user ? keep() : change((target) => target.putUser(changed))
+}
+
+export function decideEndPasswordOverlap(state: MetadataState, command: EndPasswordOverlap): Decision {
+  const user = state.users.get(command.name)
+  if (user === undefined) return refuse({ kind: 'noSuchUser', user: command.name })
+  if (user.oldPassword === undefined) return keep()
+  return change((target) => target.putUser(withOldPassword(user, undefined)))
 }
 
 export function decideSetUserTags(state: MetadataState, command: SetUserTags): Decision {

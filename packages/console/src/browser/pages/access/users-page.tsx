@@ -3,6 +3,7 @@
 import type { PermissionAnswer, TopicPermission, UserRecord } from '@warren/operations/types'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { ActionButton } from '../../parts/action-button.tsx'
 import { checkedDeleteStep, confirmAction } from '../../parts/confirmation.tsx'
 import { Section } from '../../parts/facts.tsx'
 import { CheckField, ChoiceField, TextField } from '../../parts/form/fields.tsx'
@@ -73,8 +74,11 @@ function columns(permissions: Permissions): readonly Column<UserRecord>[] {
     {
       id: 'password',
       title: 'Password',
-      fields: ['password_hash'],
-      cell: ({ password_hash: hash }) => (hash === '' ? <Tag text="none" tone="quiet" /> : 'yes'),
+      fields: ['password_hash', 'old_password_expires_at'],
+      cell({ password_hash: hash, old_password_expires_at: expiresAtMs }) {
+        if (expiresAtMs !== undefined) return <Tag text="old and new" tone="fair" />
+        return hash === '' ? <Tag text="none" tone="quiet" /> : 'yes'
+      },
       text: ({ password_hash: hash }) => hash !== '',
     },
   ]
@@ -168,6 +172,7 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
               Set permissions in at least one vhost.
             </Notice>
           ) : null}
+          <PasswordOverlap user={user} />
           <Section title="Permissions" actions={<FormLink form="permit">Set permissions</FormLink>}>
             <PermissionTable permissions={permissions} end="vhost" />
           </Section>
@@ -192,6 +197,24 @@ export function UserPage({ name }: { readonly name: string }): JSX.Element {
         </>
       )}
     </>
+  )
+}
+
+function PasswordOverlap({ user }: { readonly user: UserRecord }): JSX.Element | null {
+  const { name, old_password_expires_at: expiresAtMs } = user
+  if (expiresAtMs === undefined) return null
+  return (
+    <Notice tone="fair" title="The old password is still valid.">
+      It expires <At ms={expiresAtMs} />.{' '}
+      <a href={hashOf(['connections'], { user: name, old_password: 'true' })}>Connections that use it</a>{' '}
+      <ActionButton
+        label="Clear old password"
+        isSmall
+        method="DELETE"
+        path={apiPath('users', name, 'old-password')}
+        effectsDialog={{ title: `Clear the old password of ${name}?`, button: 'Clear old password' }}
+      />
+    </Notice>
   )
 }
 
@@ -248,15 +271,25 @@ const TAGS: readonly (readonly [tag: string, gives: string])[] = [
 
 type Secret = 'keep' | 'set' | 'none'
 
+const OVERLAPS = [
+  ['', 'Invalidate at once'],
+  ['1h', 'Keep valid for 1 hour'],
+  ['24h', 'Keep valid for 24 hours'],
+  ['7d', 'Keep valid for 7 days'],
+  ['30d', 'Keep valid for 30 days'],
+] as const
+
 function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Element {
   const [name, setName] = useState(user?.name ?? '')
   const [secret, setSecret] = useState<Secret>(user === undefined ? 'set' : 'keep')
   const [password, setPassword] = useState('')
+  const [overlap, setOverlap] = useState<(typeof OVERLAPS)[number][0]>('')
   const [tags, setTags] = useState<readonly string[]>(user?.tags ?? [])
   const [vhost, setVhost] = useState('')
   const [preset, setPreset] = useState<PresetName>('all')
   const others = tags.filter((tag) => !TAGS.some(([known]) => known === tag))
-  const credentials = { keep: { password_hash: user?.password_hash }, set: { password }, none: {} }[secret]
+  const changed = overlap === '' ? { password } : { password, keep_old_for: overlap }
+  const credentials = { keep: { password_hash: user?.password_hash }, set: changed, none: {} }[secret]
   const choices = [
     ...(user === undefined ? [] : [['keep', 'Keep the current password'] as const]),
     ['set', 'Set a password'] as const,
@@ -274,7 +307,7 @@ function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Elem
         }
         confirmation={() => (user === undefined ? replaceWarning('user', name, 'api/users') : undefined)}
         effectsDialog={{ title: `Change user ${name}?`, button: 'Save user' }}
-        nextCtl={commandsOf({ name, isNew: user === undefined, secret, tags, vhost, preset })}
+        nextCtl={commandsOf({ name, isNew: user === undefined, secret, overlap, tags, vhost, preset })}
         problem={secret === 'set' && password === '' ? { field: 'password', text: 'Enter a password.' } : undefined}
         onDone={() => (user === undefined ? go(hashOf(['users', name])) : closeForm())}
       >
@@ -284,6 +317,15 @@ function UserForm({ user }: { readonly user: UserRecord | undefined }): JSX.Elem
         <ChoiceField label="Password" value={secret} values={choices} onChange={setSecret} />
         {secret === 'set' ? (
           <TextField label="New password" field="password" value={password} onChange={setPassword} isSecret />
+        ) : null}
+        {secret === 'set' && user !== undefined && user.password_hash !== '' ? (
+          <ChoiceField
+            label="Old password"
+            help="While both passwords are valid, you can update the applications without downtime."
+            value={overlap}
+            values={OVERLAPS}
+            onChange={setOverlap}
+          />
         ) : null}
         {user === undefined ? (
           <ChoiceField
@@ -319,17 +361,20 @@ interface Typed {
   readonly name: string
   readonly isNew: boolean
   readonly secret: Secret
+  readonly overlap: string
   readonly tags: readonly string[]
   readonly vhost: string
   readonly preset: PresetName
 }
 
 /** `ctl` prompts for the password, because the commands omit it. */
-function commandsOf({ name, isNew, secret, tags, vhost, preset }: Typed): readonly (readonly string[])[] {
+function commandsOf({ name, isNew, secret, overlap, tags, vhost, preset }: Typed): readonly (readonly string[])[] {
   const { configure, write, read } = PRESETS[preset]
   return [
     ...(isNew ? [ctlWords('add_user', secret === 'none' ? [name, ''] : [name])] : []),
-    ...(!isNew && secret === 'set' ? [ctlWords('change_password', [name])] : []),
+    ...(!isNew && secret === 'set'
+      ? [ctlWords('change_password', [name], { 'keep-old-for': overlap || undefined })]
+      : []),
     ...(secret === 'none' ? [ctlWords('clear_password', [name])] : []),
     ctlWords('set_user_tags', [name, ...tags]),
     ...(vhost === '' ? [] : [ctlWords('set_permissions', [name, configure, write, read], { vhost })]),

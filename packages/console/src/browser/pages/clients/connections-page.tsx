@@ -19,11 +19,11 @@ import {
 } from '../../parts/list/column.tsx'
 import { ListPage } from '../../parts/list/list-page.tsx'
 import { Table } from '../../parts/list/table.tsx'
-import { Name, ObjectLink, State } from '../../parts/name.tsx'
+import { Name, ObjectLink, State, Tag } from '../../parts/name.tsx'
 import { LoadState } from '../../parts/notice.tsx'
 import { PageHead } from '../../parts/page-head.tsx'
 import { At } from '../../parts/time.tsx'
-import { changeQuery, go } from '../../state/address-bar.ts'
+import { address, changeQuery, go } from '../../state/address-bar.ts'
 import { apiPath, withQuery } from '../../state/api.ts'
 import { type Channel, type Connection, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
@@ -73,6 +73,20 @@ function ConnectionState({ connection }: { readonly connection: Connection }): J
   )
 }
 
+function ConnectionUser({ connection }: { readonly connection: Connection }): JSX.Element {
+  return (
+    <>
+      <Name text={connection.user ?? ''} />
+      {connection.old_password === true ? (
+        <>
+          {' '}
+          <Tag text="old password" tone="fair" title="The client logged in with a password that has been replaced" />
+        </>
+      ) : null}
+    </>
+  )
+}
+
 /** Returns the client library, such as `amqplib 0.10.3`. */
 export function libraryOf({ client_properties: properties = {} }: Connection): string {
   return [properties['product'], properties['version']].filter((word) => typeof word === 'string').join(' ')
@@ -83,7 +97,10 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
     fields: ['name', 'user_provided_name', 'protocol_details.client_id', 'protocol_details.container_id'],
     cell: (connection) => <ConnectionName connection={connection} />,
   }),
-  textColumn('user', 'User'),
+  textColumn<Connection>('user', 'User', {
+    fields: ['user', 'old_password'],
+    cell: (connection) => <ConnectionUser connection={connection} />,
+  }),
   textColumn('vhost', 'Vhost'),
   textColumn('node', 'Node'),
   textColumn('protocol', 'Protocol'),
@@ -123,12 +140,13 @@ const CONNECTION_COLUMNS: readonly Column<Connection>[] = [
 
 export function ConnectionsPage(): JSX.Element {
   const asked = askedClients()
+  const { old_password: oldPassword } = address.value.query
   return (
     <ListPage<Connection>
       dependsOn={['nodes', 'users']}
       noun="connection"
       title="Connections"
-      path={withQuery(belowVhostPath('connections'), { ...asked })}
+      path={withQuery(belowVhostPath('connections'), { ...asked, old_password: oldPassword })}
       isPaged
       columns={CONNECTION_COLUMNS}
       keyOf={connectionKey}
@@ -145,6 +163,15 @@ export function ConnectionsPage(): JSX.Element {
               Filter: <Name text={askedText(asked)} /> <Icon name="close" />
             </button>
           )}
+          {oldPassword === 'true' ? (
+            <button
+              type="button"
+              title="Show all"
+              onClick={() => changeQuery({ old_password: undefined, page: undefined }, true)}
+            >
+              Filter: old password <Icon name="close" />
+            </button>
+          ) : null}
         </>
       }
       actions={
@@ -256,7 +283,7 @@ function ConnectionFacts({ connection }: { readonly connection: Connection }): J
     <Facts
       facts={[
         ['Address', <Name key="a" text={connection.name} />],
-        ['User', connection.user],
+        ['User', <ConnectionUser key="u" connection={connection} />],
         ['Virtual host', connection.vhost],
         ['Node', connection.process ?? connection.node],
         ['Connected', <At key="c" ms={connection.connected_at} />],
