@@ -66,10 +66,12 @@ export type MemoryUse = keyof typeof MEMORY_USES
 
 export const MEMORY_USE_NAMES = Object.keys(MEMORY_USES) as readonly MemoryUse[] // The keys of a literal.
 
-/** The uses that consist of messages in transit. Only these shrink when publishers are blocked and consumers continue. */
+/**
+ * The uses that consist of messages in transit. Only these shrink when publishers are blocked and consumers continue.
+ * `waitingInput` is not one of them: it drains only while its publishers are not blocked.
+ */
 export const TRAFFIC_USES: readonly MemoryUse[] = [
   'input',
-  'waitingInput',
   'transit',
   'http',
   'output',

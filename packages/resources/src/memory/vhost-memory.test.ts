@@ -88,3 +88,12 @@ test('a gate opens for a vhost that has room again, although the share stays use
   time.advance(0)
   expect(gate.isShut).toBe(false)
 })
+
+test('input that waits in a transport is not traffic, because blocking its publishers does not free it (PRESSURE-5)', () => {
+  const { node, accounts } = open('busy', 'idle')
+  accounts[0].take('waitingInput', 1000)
+  accounts[0].take('transit', 20)
+
+  expect(node.bytesOfVhost('busy')).toBe(1020)
+  expect(node.trafficBytesOfVhost('busy')).toBe(20)
+})
