@@ -171,7 +171,8 @@ export class Api {
     if (declared === undefined) throw new HttpError(405, undefined, { allow })
     requireRouteEnabled(this.#options.restrictions, method, route)
     if (intent.kind !== 'run' && declared.hasDryRun !== true) throw missing('this route has no dry run')
-    requireOwnSite(request, this.#options.cors)
+    // A form cannot set the console's header, and a proxy in front of the console may have replaced `Host`.
+    if (request.headers[CONSOLE_HEADER] === undefined) requireOwnSite(request, this.#options.cors)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
     return this.#run(
       declared,

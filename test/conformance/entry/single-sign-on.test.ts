@@ -136,6 +136,26 @@ test.each([
   expect(response.status).toBe(status)
 })
 
+test('without Sec-Fetch-Site, as over plain HTTP, the origin of a form decides', async () => {
+  const broker = await startBroker({ http: true })
+  onTestFinished(() => broker.stop())
+  const own = new URL(broker.httpUrl).origin
+  const statusOf = async (headers: Record<string, string>): Promise<number> => {
+    const response = await fetch(`${own}/api/exchanges/%2F/amq.direct/publish`, {
+      method: 'POST',
+      headers: { authorization: `Basic ${btoa('guest:guest')}`, 'content-type': 'text/plain', ...headers },
+      body: JSON.stringify({ properties: {}, routing_key: 'q', payload: 'x', payload_encoding: 'string' }),
+    })
+    return response.status
+  }
+
+  expect(await statusOf({ origin: 'http://other.example' }), 'another site').toBe(403)
+  expect(await statusOf({ origin: 'null' }), 'a sandboxed page').toBe(403)
+  expect(await statusOf({ origin: own }), 'the same site').toBe(200)
+  expect(await statusOf({}), 'a script').toBe(200)
+  expect(await statusOf({ origin: 'http://proxy.example', ...OWN }), 'the console behind a proxy').toBe(200)
+})
+
 test.runIf(hasHaproxy && chromiumPath() !== undefined)(
   'the console opens behind a proxy that adds a token',
   async () => {

@@ -1,5 +1,5 @@
 /** CORS: the origins that may call the API from a browser (`management.cors.*`). */
-import type { IncomingMessage } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { HttpError } from './http-error.ts'
 
 export interface CorsOptions {
@@ -39,8 +39,14 @@ const FORM_TYPES = /^(?:$|text\/plain|multipart\/form-data|application\/x-www-fo
 export function requireOwnSite({ headers, method }: IncomingMessage, { origins }: CorsOptions): void {
   if (method !== 'POST' || headers.authorization === undefined) return
   if (!FORM_TYPES.test(headers['content-type'] ?? '')) return
-  if (headers['sec-fetch-site'] !== 'cross-site' && headers['sec-fetch-site'] !== 'same-site') return
+  if (!isFromOtherOrigin(headers)) return
   if (origins.includes('*') || origins.includes(headers.origin ?? '')) return
   const reason = 'the request comes from a page whose origin is not in management.cors.allow_origins'
   throw new HttpError(403, { error: 'forbidden', reason })
+}
+
+/** Browsers send `Sec-Fetch-Site` only to HTTPS and loopback addresses, but `Origin` with every POST. */
+function isFromOtherOrigin({ 'sec-fetch-site': site, origin, host }: IncomingHttpHeaders): boolean {
+  if (site !== undefined) return site === 'cross-site' || site === 'same-site'
+  return origin !== undefined && URL.parse(origin)?.host !== host?.toLowerCase()
 }
