@@ -137,12 +137,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       messages: numbered(27).map((payload) => ({ routing_key: '', payload })),
     })
     await tour.open(['shovels', '/', 'stuck'])
-    await press('Restart')
-    await shows(/^27 messages .* will be lost, because shovel 'stuck' stops/)
-    await cancel()
-
     await press('Delete')
-    await shows(/^27 messages .* will be lost, because shovel 'stuck' stops/)
+    await shows(/^27 messages .* will be lost, because shovel 'stuck' is deleted/)
     await tour.agree('Delete shovel')
     await closed()
   })

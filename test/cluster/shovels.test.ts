@@ -85,6 +85,33 @@ test('nothing is lost when the broker that gets the messages dies, nor when the 
   await victim.ready()
 })
 
+test('a shovel from an exchange loses nothing with its node, and its queue ends with it (SHOVEL-17)', async () => {
+  const from = { 'src-uri': 'amqp://', 'src-exchange': 'amq.topic', 'src-exchange-key': 'event' }
+  await define(cluster.node(1), 'events', { ...from, 'dest-uri': other.uri, 'dest-queue': 'events' })
+  const { node: name } = await runs(cluster.node(1), 'events')
+  const owner = cluster.nodes.find((node) => node.name === name) ?? other
+  const via = cluster.node(owner === cluster.node(1) ? 2 : 1)
+  const backlog = async () =>
+    (await via.mustCtl('list_queues', 'name', 'type')).split('\n').find((line) => line.startsWith('shovel.events.'))
+  expect(await backlog()).toContain('quorum')
+
+  await owner.kill()
+  await withChannel(via, async (channel) => {
+    for (let i = 0; i < 100; i += 1) channel.publish('amq.topic', 'event', Buffer.from(String(i)), { persistent: true })
+    await channel.waitForConfirms()
+  })
+
+  await withChannel(other, async (channel) => {
+    const seen = new Set<string>()
+    await channel.consume('events', (message) => seen.add(String(message?.content)), { noAck: true })
+    await until('all messages have arrived', () => seen.size === 100, 60_000)
+  })
+  await via.mustCtl('delete_shovel', 'events')
+  await until('the queue is deleted', async () => (await backlog()) === undefined)
+  owner.start()
+  await owner.ready()
+})
+
 test('the node that takes over from a killed one continues in a stream without a gap (SHOVEL-9)', async () => {
   const ends = { 'src-uri': other.uri, 'src-queue': 'log', 'dest-uri': other.uri, 'dest-queue': 'copy' }
   await withChannel(other, async (channel) => {

@@ -1,3 +1,4 @@
+export { subscriptionQueueName } from '@warren/session'
 export { amqp10Protocol } from './connection/protocol.ts'
 export { ABSENT, type DeliveryState, Disposition, Flow, Transfer } from './frames/delivery-frames.ts'
 export { FRAME_SASL } from './frames/frame-reader.ts'

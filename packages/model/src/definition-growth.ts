@@ -33,6 +33,7 @@ import {
   DETACHED_COPY,
   LIMITS_NAME,
   REPLACED_MEMBER,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
   USER_LIMITS,
@@ -207,7 +208,9 @@ function setPolicy(state: MetadataState, command: SetPolicy | SetOperatorPolicy)
 function setParameter(state: MetadataState, command: SetParameter): Growth {
   const { component, vhost, name } = command
   // Nodes record the first two themselves, and an operator needs the limits to restrain a tenant.
-  const isRecordedByNode = [SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(component)
+  const isRecordedByNode = [SHOVEL_ID, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(
+    component,
+  )
   const isLimit = component === USER_LIMITS || (component === VHOST_LIMITS && name === LIMITS_NAME)
   if (isRecordedByNode || isLimit) return undefined
 

@@ -133,7 +133,7 @@ test.each(['', '?container_id=mine'])('a shovel between two of its queues runs a
     other.sources[0],
     ...other.sources.slice(-2).sort((a, b) => b.isDurable - a.isDurable),
   ]
-  expect(first.id === second.id, 'only a configured container id is kept').toBe(options !== '')
+  expect(second.id, 'the container id is kept').toBe(first.id)
   expect(probe.isDurable, 'the probe for a stream leaves no durable subscription').toBe(false)
 })
 

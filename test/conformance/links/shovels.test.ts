@@ -135,6 +135,81 @@ test('SHOVEL-10: the restart of a shovel from a topic leaves no second subscript
   expect(names.filter((name) => name.startsWith('jms.'))).toEqual(['jms.subscription.bridge.Shovel news receiver 1'])
 })
 
+const EXCHANGE = { 'src-exchange': 'amq.topic', 'src-exchange-key': 'kept' }
+const TOPIC = { 'src-protocol': 'amqp10', 'src-address': 'topic://kept' }
+
+test.each([
+  ['a local exchange', 'here', EXCHANGE],
+  ['a remote exchange', 'there', EXCHANGE],
+  ['a local topic', 'here', TOPIC],
+  ['a remote topic', 'there', TOPIC],
+] as const)(
+  'a shovel from %s keeps its messages while it is down, and deletes its queue',
+  async (title, side, from) => {
+    const name = title.replaceAll(' ', '-')
+    const source = { ...from, 'src-uri': side === 'here' ? 'amqp://' : brokers.there.url }
+    const publish = (body: string) =>
+      withChannel(brokers[side], async (channel) => {
+        let isRouted = true
+        channel.on('return', () => (isRouted = false))
+        channel.publish('amq.topic', 'kept', Buffer.from(body), { mandatory: true })
+        await channel.waitForConfirms()
+        return isRouted
+      })
+    const path = `/parameters/shovel/%2F/${name}`
+    await define(name, { ...source, 'dest-uri': 'amqp://127.0.0.1:1', 'dest-queue': name })
+    expect(await reasonOf(name)).toContain('destination')
+    expect(await publish('while down')).toBe(true)
+
+    await brokers.ask('PUT', path, { value: { ...source, 'dest-uri': 'amqp://', 'dest-queue': name } })
+    await runs(name)
+    const { content } = await withChannel(brokers.here, (channel) => take(channel, name))
+    expect(String(content)).toBe('while down')
+
+    await brokers.ask('DELETE', path)
+    await until('the queue is deleted', async () => !(await publish('too late')))
+  },
+)
+
+test.each([
+  ['exchange', { ...EXCHANGE, 'src-exchange-key': 'full.exchange' }],
+  ['topic', { ...TOPIC, 'src-address': 'topic://full.topic' }],
+])("the full queue of a shovel's %s rejects publishes, and has a finding", async (kind, from) => {
+  const limited = { 'src-uri': 'amqp://', 'src-queue-args': { 'x-max-length-bytes': 100 } }
+  await define(`full-${kind}`, { ...from, ...limited, 'dest-uri': 'amqp://127.0.0.1:1', 'dest-queue': 'q' })
+  await reasonOf(`full-${kind}`)
+
+  await withChannel(brokers.here, async (channel) => {
+    channel.publish('amq.topic', `full.${kind}`, Buffer.alloc(90))
+    await channel.waitForConfirms()
+    for (let count = 0; count < 2; count += 1) channel.publish('amq.topic', `full.${kind}`, Buffer.alloc(90))
+    await expect(channel.waitForConfirms()).rejects.toThrow('nacked')
+  })
+
+  await until('the finding appears', () => hasFinding('shovel_queue_full', `full-${kind}`))
+})
+
+test('a user who may only use server-named queues gets a temporary queue, and a finding', async () => {
+  const pattern = '^amq\\.(gen|topic)'
+  await brokers.ask('PUT', '/users/limited', { password: 'limited', tags: '' })
+  await brokers.ask('PUT', '/permissions/%2F/limited', { configure: pattern, write: pattern, read: pattern })
+  const source = { ...EXCHANGE, 'src-exchange-key': 'limited', 'src-uri': 'amqp://limited:limited@' }
+  await define('limited', { ...source, 'dest-uri': 'amqp://', 'dest-queue': 'limited' })
+  await runs('limited')
+
+  await withChannel(brokers.here, async (channel) => {
+    channel.publish('amq.topic', 'limited', Buffer.from('moved'))
+    expect(String((await take(channel, 'limited')).content)).toBe('moved')
+  })
+
+  await until('the finding appears', () => hasFinding('shovel_queue_refused', 'limited'))
+})
+
+async function hasFinding(wanted: string, name: string): Promise<boolean> {
+  const findings = (await brokers.ask('GET', '/findings')).value
+  return findings.some(({ type, object }) => type === wanted && object.name.includes(name))
+}
+
 test('what is published to an exchange is carried, with its key, and tells its way if it is asked to', async () => {
   const { here, there } = brokers
   await define('marked', {

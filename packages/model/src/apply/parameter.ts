@@ -18,7 +18,15 @@ import {
   retainedFrom,
   roleOf,
 } from '../schema/names.ts'
-import { LIMITS_NAME, limitIn, SHOVEL, SHOVEL_PROGRESS, USER_LIMITS, VHOST_LIMITS } from '../schema/parameters.ts'
+import {
+  LIMITS_NAME,
+  limitIn,
+  SHOVEL,
+  SHOVEL_ID,
+  SHOVEL_PROGRESS,
+  USER_LIMITS,
+  VHOST_LIMITS,
+} from '../schema/parameters.ts'
 import type { Change } from '../state/change.ts'
 import { change, type Decision, keep, refuse } from '../state/decision.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
@@ -39,11 +47,14 @@ export function decideSetParameter(state: MetadataState, command: SetParameter, 
   if (component === USER_LIMITS && !state.users.has(name as UserName)) return refuse({ kind: 'noSuchUser', user: name })
   const known = state.parameters.get(parameterKey(command))
   if (known?.value === value) return keep()
+  // A late proposal must not rename the queue that a shovel already uses, or outlive its shovel.
+  const hasShovel = (): boolean => state.parameters.has(parameterKey({ component: SHOVEL, vhost, name }))
+  if (component === SHOVEL_ID && (known !== undefined || !(isMerged || hasShovel()))) return keep()
 
   // A changed shovel decides itself which part of its progress still applies. A merged one follows its progress.
   const keepsProgress = !followsOldRule(state.featureFlags, 'shovelsLosePositions') && (isMerged || known !== undefined)
   const isProgress = component === SHOVEL_PROGRESS && !followsOldRule(state.featureFlags, 'shovelProgressIsPlain')
-  const isOrphan = isProgress && !state.parameters.has(parameterKey({ component: SHOVEL, vhost, name }))
+  const isOrphan = isProgress && !hasShovel()
   if (isOrphan && !keepsProgress) return keep()
 
   return change((target) => {
@@ -60,6 +71,9 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
   return change((target) => {
     target.removeParameter(known)
     if (known.component === SHOVEL) removeProgress(target, command)
+    // No shovel has an id until every node knows this rule.
+    const id = known.component === SHOVEL && state.parameters.get(parameterKey({ ...known, component: SHOVEL_ID }))
+    if (id) target.removeParameter(id)
     removeBrokerExchange(target, known.component, known.vhost as VhostName)
   })
 }

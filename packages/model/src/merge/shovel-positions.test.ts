@@ -1,20 +1,22 @@
 import { expect, test } from 'vitest'
 import { clearParameter, clusterAfter, merged, setParameter } from '../builders.arbitrary.ts'
-import { SHOVEL, SHOVEL_PROGRESS } from '../schema/parameters.ts'
+import { SHOVEL, SHOVEL_ID, SHOVEL_PROGRESS } from '../schema/parameters.ts'
 import { Partition } from './partition.arbitrary.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
 
 const place = (component: string) => ({ component, vhost: '/', name: 's' })
 const set = (component: string, value = '1') => ({ kind: 'setParameter', ...place(component), value })
 
-test('a shovel from the losing side has its position from the moment that it exists', () => {
+test('a shovel from the losing side has its position and its id from the moment that it exists', () => {
   const partition = Partition.after()
-  for (const component of [SHOVEL, SHOVEL_PROGRESS]) partition.lost.do(set(component))
+  for (const component of [SHOVEL, SHOVEL_PROGRESS, SHOVEL_ID]) partition.lost.do(set(component))
   const states = partition.prepare().proposed.map((command) => {
     partition.won.apply(command)
-    return [SHOVEL, SHOVEL_PROGRESS].map((component) => partition.won.metadata.parameter(place(component))?.value)
+    return [SHOVEL, SHOVEL_PROGRESS, SHOVEL_ID].map(
+      (component) => partition.won.metadata.parameter(place(component))?.value,
+    )
   })
-  expect(states.find(([shovel]) => shovel !== undefined)).toEqual(['1', '1'])
+  expect(states.find(([shovel]) => shovel !== undefined)).toEqual(['1', '1', '1'])
 })
 
 test.each([

@@ -29,6 +29,8 @@ export const SHOVEL = 'shovel'
 
 /** Under a shovel's name: its count for `src-delete-after`, until the shovel changes. It is neither listed nor exported. */
 export const SHOVEL_PROGRESS = 'shovel-progress'
+/** Under a shovel's name: the random part of the name of its queue on another broker. It is neither listed nor exported. */
+export const SHOVEL_ID = 'shovel-id'
 
 /** Global, under the backup's scope: the time of the last backup. It is neither listed nor exported. */
 export const LAST_BACKUP = 'last-backup'

@@ -34,6 +34,10 @@ const CAPABILITIES = {
     without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
   },
   passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
+  shovelBacklogs: {
+    flag: WARREN_0_8,
+    without: 'A shovel from an exchange has an exclusive queue, and one from a topic a random container id.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

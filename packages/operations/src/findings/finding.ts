@@ -61,6 +61,8 @@ export const NODE_FINDINGS = {
   commits_blocked: 'warning',
   old_transaction: 'warning',
   publishes_nacked: 'warning',
+  shovel_queue_full: 'warning',
+  shovel_queue_refused: 'warning',
   no_consumers: 'warning',
   redelivery_loop: 'warning',
   slow_consumers: 'warning',

@@ -16,6 +16,15 @@ export function shovelFindings({ app, node }: Place): readonly Finding[] {
   })
 }
 
+/** This node's shovels whose source has refused the queue that would keep their messages, or its arguments. */
+export function shovelQueueFindings({ app, node }: Place): readonly Finding[] {
+  return app.shovels.list().flatMap(({ vhost, name, backlogProblem: problem }) => {
+    if (problem === undefined) return []
+    const facts = { temporary: problem.isTemporary, reason: problem.reason, node: node.name }
+    return findingOf('shovel_queue_refused', { kind: 'shovel', vhost, name }, facts)
+  })
+}
+
 /** This node's federation links that have failed, or that cannot deliver. */
 export function linkFindings({ app, node }: Place): readonly Finding[] {
   return app.federationLinks.list().flatMap((link) => {

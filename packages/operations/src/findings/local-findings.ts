@@ -13,7 +13,7 @@ import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { type Finding, findingOf } from './finding.ts'
-import { linkFindings, shovelFindings } from './link-findings.ts'
+import { linkFindings, shovelFindings, shovelQueueFindings } from './link-findings.ts'
 import { nackFindings } from './nack-findings.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { workerFindings } from './worker-findings.ts'
@@ -47,6 +47,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
     ...workerFindings({ app, node }),
     ...nackFindings({ app, node }),
     ...shovelFindings({ app, node }),
+    ...shovelQueueFindings({ app, node }),
     ...linkFindings({ app, node }),
   ]
 }

@@ -42,6 +42,8 @@ const MUTABLE_TYPES = [
   'paused',
   'policy_discards_messages',
   'shovel_down',
+  'shovel_queue_full',
+  'shovel_queue_refused',
   'link_down',
   'upstream_missing',
   'standby_lagging',
@@ -58,6 +60,7 @@ type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'setting' | 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   shovel_down: 'shovel',
+  shovel_queue_refused: 'shovel',
   link_down: 'federation link',
   upstream_missing: 'policy',
   node_down: 'node',

@@ -2,6 +2,7 @@
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
 import { COMMIT_QUEUE, type QueueRecord, roleOf, servedResource } from '@warren/model'
+import { isBacklogName } from '@warren/shovel'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type Finding, type FindingType, findingOf } from './finding.ts'
@@ -14,6 +15,8 @@ const SLOW_GROWTH = 0.1
 /** The log names every range. */
 const DAMAGED_RANGES_MAX = 20
 const BLOCKING_QUEUES_MAX = 10
+/** A shovel's queue is reported from this part of its limit on, so that the warning comes before the first nack. */
+const FULL_PART = 0.8
 
 export interface QueueContext {
   readonly wallMs: number
@@ -89,6 +92,11 @@ const MESSAGE_CHECKS: readonly Check[] = [
     if (transactions?.isOverdue !== true || record.name === COMMIT_QUEUE) return undefined
     const facts = { exchange: servedResource(record.name)?.name ?? null, pending: transactions.pending }
     return finding(record, 'old_transaction', facts, transactions.oldestSinceMs ?? null)
+  },
+  ({ record, numbers: { messageBytesReady: bytes } }) => {
+    const { messageBytesMax: limit } = record.settings
+    if (limit === undefined || bytes === 0 || bytes < FULL_PART * limit || !isBacklogName(record.name)) return undefined
+    return finding(record, 'shovel_queue_full', { bytes, limit_bytes: limit })
   },
 ]
 

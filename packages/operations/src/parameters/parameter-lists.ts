@@ -8,6 +8,7 @@ import {
   type ParameterRecord,
   type PolicyRecord,
   policyDefinitionText,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
   TRACING,
   VHOST_DESCRIPTION,
@@ -100,6 +101,7 @@ const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
   EVENT_EXCHANGE_PARAMETER,
   LOG_EXCHANGE_PARAMETER,
   VHOST_PROTECTION,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
 ])
 

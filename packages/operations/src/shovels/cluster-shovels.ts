@@ -6,7 +6,7 @@ import { SUSPENDED_LINKS } from '@warren/model'
 import { type FederationLinkStatus, NO_VHOST, SHOVEL, type ShovelStatus } from '@warren/shovel'
 import { z } from 'zod'
 import { visibleEffects } from '../effects/command-effects.ts'
-import { shovelStopEffects } from '../effects/link-effects.ts'
+import { shovelStopEffects, shovelsOnNode } from '../effects/shovel-effects.ts'
 import { nodeFields } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, refusal, seesVhost } from '../registry/action.ts'
@@ -18,15 +18,6 @@ import { linkBlockage } from './blockage.ts'
 
 export type ListedShovel = ShovelStatus & { readonly node: string; readonly type: 'static' | 'dynamic' }
 export type ListedLink = FederationLinkStatus & { readonly node: string }
-
-export const shovelsOnNode = defineAction({
-  name: 'shovels',
-  summary: "List a node's shovels",
-  destroys: false,
-  permission: { tag: 'monitoring' },
-  runsOn: 'allNodes',
-  run: ({ app }) => ok(app.shovels.list()),
-})
 
 export const linksOnNode = defineAction({
   name: 'federationLinks',

@@ -13,7 +13,14 @@ import {
   type Result,
   type VhostName,
 } from '@warren/kernel'
-import { DETACHED_COPY, type Metadata, type MetadataEvent, type ParameterRecord, SUSPENDED_LINKS } from '@warren/model'
+import {
+  DETACHED_COPY,
+  type Metadata,
+  type MetadataEvent,
+  type ParameterRecord,
+  SHOVEL_ID,
+  SUSPENDED_LINKS,
+} from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
 import type { Broker } from '@warren/session'
@@ -158,7 +165,10 @@ function isConcerned(event: MetadataEvent): boolean {
   switch (event.kind) {
     case 'parameterSet':
     case 'parameterCleared':
-      return COMPONENTS.includes(event.parameter.component) || event.parameter.component === DETACHED_COPY
+      return (
+        COMPONENTS.includes(event.parameter.component) || [DETACHED_COPY, SHOVEL_ID].includes(event.parameter.component)
+      )
+    case 'vhostDeleted':
     case 'policySet':
     case 'policyCleared':
     case 'nodeUp':

@@ -9,6 +9,7 @@ import {
   type PolicyRecord,
   type QueueRecord,
   REPLACED_MEMBER,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
   type UserRecord,
@@ -65,7 +66,11 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
     case 'parameterCleared':
-      if ([SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(event.parameter.component))
+      if (
+        [SHOVEL_ID, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(
+          event.parameter.component,
+        )
+      )
         return []
       return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:

@@ -89,6 +89,11 @@ export class Amqp10Source implements Source, Consumers {
     }
   }
 
+  /** Attaches without credit, which creates a durable subscription. */
+  async subscribe(): Promise<void> {
+    this.#link = await this.#connection.session.attach(this.#options)
+  }
+
   /** One link serves all consumers, and has the prefetch count of the latest. */
   async consume(consumerTag: string, prefetch: number, start?: StreamStart): Promise<void> {
     this.#consumerTag = consumerTag

@@ -45,8 +45,10 @@ const CAPABILITIES = [
 ]
 const LENGTH_BYTES = 4
 
+const ACCESS_REFUSED = 403
 const NOT_FOUND = 404
 const RESOURCE_LOCKED = 405
+const PRECONDITION_FAILED = 406
 const CONNECTION_FORCED = 320
 const INTERNAL_ERROR = 541
 
@@ -366,11 +368,14 @@ export class Refused extends Error {
   readonly isInternal: boolean
   /** Whether the queue is exclusive to another connection. */
   readonly isLocked: boolean
+  /** Whether the cause is a permission, a limit or an argument, so that a retry would be refused too. */
+  readonly isLasting: boolean
 
   constructor(code: number, text: string) {
     super(text)
     this.isNotFound = code === NOT_FOUND
     this.isLocked = code === RESOURCE_LOCKED
+    this.isLasting = code === ACCESS_REFUSED || code === PRECONDITION_FAILED
     this.isInternal = code === INTERNAL_ERROR
     this.isForced = code === CONNECTION_FORCED
   }

@@ -31,13 +31,17 @@ export class RunConnections {
   }
 
   /**
-   * ActiveMQ refuses a second connection with a container id that is in use, so each connection has a random one. An
-   * address may set its own, which a probe leaves to the connection that moves the messages.
+   * ActiveMQ refuses a second connection with a container id that is in use, so a connection has a random one,
+   * unless its address sets one or it needs `stableId`. A probe leaves those to the connection that moves the messages.
    */
-  connectAmqp10(addresses: readonly string[], role: 'end' | 'probe' = 'end'): Promise<Amqp10ClientConnection> {
+  connectAmqp10(
+    addresses: readonly string[],
+    role: 'end' | 'probe' = 'end',
+    stableId?: string,
+  ): Promise<Amqp10ClientConnection> {
     const create = (address: BrokerAddress): Amqp10ClientConnection => {
       const { random } = this.#parts
-      const configured = role === 'end' ? address.amqp10.containerId : undefined
+      const configured = role === 'end' ? (address.amqp10.containerId ?? stableId) : undefined
       const containerId = configured ?? `${this.#name} ${random.below(ID_RANGE)}-${random.below(ID_RANGE)}`
       return new Amqp10ClientConnection(address, { name: this.#name, containerId }, this.#parts)
     }

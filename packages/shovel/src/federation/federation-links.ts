@@ -11,7 +11,8 @@ import {
   type QueueRecord,
 } from '@warren/model'
 import { shownAddress } from '../addresses/broker-address.ts'
-import { hash, ownerOf } from '../shovels/owner-of.ts'
+import { hash } from '../parameters/hash.ts'
+import { ownerOf } from '../shovels/owner-of.ts'
 import { RecurringRun } from '../shovels/recurring-run.ts'
 import { ExchangeRun, type ReadExchange } from './exchange-run.ts'
 import { type FederationLinkStatus, type FederationParts, type LinkSubject, upstreamNameOf } from './link-run.ts'

@@ -30,10 +30,10 @@ import {
 export const ACK_MODES = ['no-ack', 'on-publish', 'on-confirm'] as const
 export type AckMode = (typeof ACK_MODES)[number]
 
-/** A shovel consumes from a queue, from an exchange through an exclusive queue, or from an AMQP 1.0 address. */
+/** A shovel consumes from a queue, from an exchange through a queue of its own, or from an AMQP 1.0 address. */
 type ShovelOrigin =
   | { readonly kind: 'queue'; readonly queue: string; readonly arguments: JsonObject; readonly isPredeclared: boolean }
-  | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string }
+  | { readonly kind: 'exchange'; readonly exchange: string; readonly routingKey: string; readonly isTemporary: boolean }
   | { readonly kind: 'address'; readonly address: string }
 
 /**
@@ -84,6 +84,8 @@ export interface ShovelSettings {
   readonly source: {
     readonly addresses: readonly string[]
     readonly origin: ShovelOrigin
+    /** `src-queue-args`, for the queue of an exchange or a topic. A static shovel has none. */
+    readonly backlogArguments?: JsonObject
     readonly consumerArguments: JsonObject
     readonly prefetch: number
     /** Undefined: the shovel consumes permanently. */
@@ -164,6 +166,7 @@ const BASIC_SOURCE: Rules = {
   'src-exchange-key': isText,
   'src-queue': isText,
   'src-queue-args': areArguments,
+  'src-queue-temporary': isFlag,
   'src-consumer-args': areArguments,
   'src-predeclared': isFlag,
   'prefetch-count': isNumber,
@@ -202,7 +205,12 @@ export function shovelFaults(
   mayEnter: (vhost: string) => string | undefined,
 ): readonly Fault[] {
   const source: Rules = isAmqp10(value, 'src')
-    ? { 'src-address': { needed: isLinkAddress }, 'src-prefetch-count': isNumber, 'src-delete-after': isAmqp10Ending }
+    ? {
+        'src-address': { needed: isLinkAddress },
+        'src-queue-args': areArguments,
+        'src-prefetch-count': isNumber,
+        'src-delete-after': isAmqp10Ending,
+      }
     : BASIC_SOURCE
   const rules: Rules = {
     'reconnect-delay': isNumber,
@@ -262,8 +270,14 @@ export function readShovel(value: JsonObject, areQueuesPredeclared = false): Sho
       origin: isAmqp10(value, 'src')
         ? { kind: 'address', address: text('src-address') ?? '' }
         : queue === undefined
-          ? { kind: 'exchange', exchange: text('src-exchange') ?? '', routingKey: text('src-exchange-key') ?? '' }
+          ? {
+              kind: 'exchange',
+              exchange: text('src-exchange') ?? '',
+              routingKey: text('src-exchange-key') ?? '',
+              isTemporary: value['src-queue-temporary'] === true,
+            }
           : { kind: 'queue', queue, arguments: objectOf(value['src-queue-args']), isPredeclared },
+      backlogArguments: objectOf(value['src-queue-args']),
       consumerArguments: objectOf(value['src-consumer-args']),
       prefetch: Math.min(
         65_535,

@@ -4,9 +4,7 @@
  */
 import type { NodeId } from '@warren/kernel'
 import type { MemberRecord } from '@warren/model'
-
-const FNV_START = 0x811c9dc5
-const FNV_FACTOR = 0x01000193
+import { hash } from '../parameters/hash.ts'
 
 /** Returns undefined if no member is running. A draining member is chosen only if there is no other. */
 export function ownerOf(key: string, members: Iterable<MemberRecord>): NodeId | undefined {
@@ -19,12 +17,4 @@ export function ownerOf(key: string, members: Iterable<MemberRecord>): NodeId | 
       owner = { id, weight }
   }
   return owner?.id
-}
-
-/** FNV-1a with a final mix, which spreads names that differ only in their last bytes. */
-export function hash(text: string): number {
-  let sum = FNV_START
-  for (const byte of Buffer.from(text)) sum = Math.imul(sum ^ byte, FNV_FACTOR)
-  sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b)
-  return (sum ^ (sum >>> 13)) >>> 0
 }

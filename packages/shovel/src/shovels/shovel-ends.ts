@@ -7,6 +7,8 @@ import { addressOf } from '../amqp10/amqp10-publisher.ts'
 import { Amqp10Source } from '../amqp10/amqp10-source.ts'
 import { InspectingSource } from '../amqp10/inspecting-source.ts'
 import type { Rotation } from '../amqp10/rotation.ts'
+import { type BacklogProblem, type BacklogWish, bindBacklog, declareBacklog } from '../backlog/backlog-queue.ts'
+import { type Backlog, isTopicAddress } from '../backlog/shovel-backlog.ts'
 import type { Destination, Source } from '../carrying/ends.ts'
 import type { Tally } from '../carrying/tally.ts'
 import {
@@ -36,7 +38,11 @@ export interface OpenSource extends OpenEnd {
   readonly queue: string
   /** Undefined if the protocol does not report the length of the queue. */
   readonly ready: number | undefined
+  readonly backlogProblem?: BacklogProblem | undefined
 }
+
+/** A backlog that a run has to open. */
+export type WantedBacklog = Backlog & Pick<BacklogWish, 'mayReplicate'>
 
 export interface OpenDestination extends OpenEnd {
   readonly destination: Destination
@@ -48,20 +54,24 @@ export async function openSource(
   connections: RunConnections,
   settings: ShovelSettings,
   rotation: Rotation | undefined,
+  backlog?: WantedBacklog,
 ): Promise<OpenSource> {
   const { source: from, ackMode, keepsProtocol } = settings
   const { origin } = from
-  if (origin.kind === 'address') {
-    const connection = await connections.connectAmqp10(from.addresses)
-    const source = new Amqp10Source(connection, { address: origin.address, isSettled: ackMode === 'no-ack' })
-    const { uri } = connection.address
-    return { uri, basic: undefined, source, consumers: source, queue: origin.address, ready: undefined }
-  }
+  const wish = backlog && { ...backlog, arguments: from.backlogArguments ?? {} }
+  if (origin.kind === 'address') return openAddress(connections, settings, origin.address, wish)
+
   const basic = await connections.connect(from.addresses)
   const lastDeclared = await declareAll(basic, settings.static?.sourceDeclarations)
-  const queue = origin.kind === 'queue' ? origin.queue || lastDeclared : await declareBound(basic, origin)
-  const ready = origin.kind === 'queue' ? await openQueue(basic, { ...origin, queue }) : 0
-  const end = { uri: basic.address.uri, basic, queue, ready }
+  const opened =
+    origin.kind === 'queue'
+      ? {
+          queue: origin.queue || lastDeclared,
+          ready: await openQueue(basic, { ...origin, queue: origin.queue || lastDeclared }),
+        }
+      : await openExchange(basic, origin, wish)
+  const { queue } = opened
+  const end = { uri: basic.address.uri, basic, ...opened }
   const isLocal = basic.address.host === undefined
   if (keepsProtocol === undefined || (!isLocal && rotation === undefined)) {
     const table = settings.static?.consumerArguments ?? plainToTable(from.consumerArguments)
@@ -81,6 +91,38 @@ export async function openSource(
           rotation,
         })
   return { ...end, source, consumers: source }
+}
+
+async function openAddress(
+  connections: RunConnections,
+  { source: { addresses }, ackMode }: ShovelSettings,
+  address: string,
+  backlog: (Backlog & BacklogWish) | undefined,
+): Promise<OpenSource> {
+  let backlogProblem: BacklogProblem | undefined
+  if (backlog?.localVhost !== undefined) {
+    // A link cannot limit its subscription, but Warren uses a queue that exists under the subscription's name.
+    const basic = await connections.connect(addresses)
+    const { problem } = await declareBacklog(basic, backlog)
+    backlogProblem = problem && { ...problem, isTemporary: false }
+    connections.drop(basic)
+  }
+  const connection = await connections.connectAmqp10(addresses, 'end', backlog?.subscription?.containerId)
+  const source = new Amqp10Source(connection, { address, isSettled: ackMode === 'no-ack' })
+  if (backlog !== undefined && isTopicAddress(address)) await source.subscribe()
+  const { uri } = connection.address
+  return { uri, basic: undefined, source, consumers: source, queue: address, ready: undefined, backlogProblem }
+}
+
+async function openExchange(
+  source: ClientConnection,
+  binding: { readonly exchange: string; readonly routingKey: string },
+  wish: BacklogWish | undefined,
+): Promise<Pick<OpenSource, 'queue' | 'ready' | 'backlogProblem'>> {
+  if (wish === undefined) return { queue: await declareBound(source, binding), ready: 0 }
+  const { ready, problem } = await bindBacklog(source, wish, binding)
+  const queue = problem?.isTemporary === true ? await declareBound(source, binding) : wish.queue
+  return { queue, ready, backlogProblem: problem }
 }
 
 export async function openDestination(

@@ -15,7 +15,7 @@
 import { parseJson } from '@warren/kernel'
 import { type HistoryPoint, type Metadata, type ParameterRecord, SHOVEL_PROGRESS } from '@warren/model'
 import type { StreamPosition } from '../carrying/stream-cursor.ts'
-import { hash } from './owner-of.ts'
+import { hash } from '../parameters/hash.ts'
 
 /** These intervals limit the metadata changes of one shovel. An old position costs only duplicates. */
 export const COUNT_MS = 1_000

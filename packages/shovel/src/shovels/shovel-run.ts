@@ -3,6 +3,8 @@ import { errorMessage, type Timer } from '@warren/kernel'
 import { Amqp10Publisher } from '../amqp10/amqp10-publisher.ts'
 import { InspectingSource } from '../amqp10/inspecting-source.ts'
 import { Rotation } from '../amqp10/rotation.ts'
+import type { BacklogProblem } from '../backlog/backlog-queue.ts'
+import { connectionNameOf, needsBacklog, type ShovelIdentity } from '../backlog/shovel-backlog.ts'
 import { Carrier, type CarrierOptions, type SingleMessageOwner, SKIPPED_TEXT } from '../carrying/carrier.ts'
 import { ShovelPublisher } from '../carrying/publisher.ts'
 import { type Recovery, Subscription } from '../carrying/recovery.ts'
@@ -15,7 +17,13 @@ import type { OnDemand, ShovelSettings } from '../parameters/shovel-parameter.ts
 import { DemandConsumer } from './demand-consumer.ts'
 import { amqp10Changes, propertiesRewriter } from './forward-headers.ts'
 import type { LinkParts } from './recurring-run.ts'
-import { type OpenDestination, type OpenSource, openDestination, openSource } from './shovel-ends.ts'
+import {
+  type OpenDestination,
+  type OpenSource,
+  openDestination,
+  openSource,
+  type WantedBacklog,
+} from './shovel-ends.ts'
 import type { Progress } from './shovel-progress.ts'
 import {
   CLOCK_BEHIND_MS,
@@ -27,13 +35,12 @@ import {
   timeAfter,
 } from './stream-start.ts'
 
-export interface ShovelIdentity {
-  readonly vhost: string
-  readonly name: string
-}
-
 interface RunOwner {
   stored(): Progress
+  /** Resolves to undefined if the cluster gives its shovels no backlogs yet. */
+  backlog(): Promise<WantedBacklog | undefined>
+  /** The source has opened the backlog, or has refused it. */
+  backlogOpened(problem: BacklogProblem | undefined): void
   /** True if this cluster has such a queue, and the queue is not a stream. */
   isLocalQueue(vhost: string, name: string): boolean
   /** Stores `progress` unless a position is stored already. Resolves to false if that fails (SHOVEL-12). */
@@ -100,7 +107,7 @@ export class ShovelRun {
     this.#limit = past.left
     this.#stream = past.stream
     this.#start = past.start
-    this.#connections = new RunConnections(`Shovel ${identity.name}`, parts)
+    this.#connections = new RunConnections(connectionNameOf(identity), parts)
     this.#watch(this.#begin())
   }
 
@@ -136,8 +143,14 @@ export class ShovelRun {
   async #begin(): Promise<void> {
     const { source: settings, ackMode } = this.#settings
     const { recovery, tally, rotation } = this.#past
+    const backlog = needsBacklog(this.#settings) ? await this.#owner.backlog() : undefined
+    const open = (): Promise<OpenSource> =>
+      named('source', openSource(this.#connections, this.#settings, rotation, backlog))
+    // A backlog must collect messages, and must not expire, while the destination is down.
+    const early = backlog && (await open())
+    if (early !== undefined) this.#owner.backlogOpened(early.backlogProblem)
     const to = await named('destination', openDestination(this.#connections, this.#settings, tally))
-    const from = await named('source', openSource(this.#connections, this.#settings, rotation))
+    const from = early ?? (await open())
     this.#setLimit(from.ready ?? 0)
     if (this.#isOver) return
     if (this.#limit === 0) {

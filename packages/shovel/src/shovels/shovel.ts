@@ -1,12 +1,15 @@
 /** A shovel on the node that runs it. After a failure it restarts once its reconnect delay has passed. */
 import type { Timer } from '@warren/kernel'
 import { Rotation } from '../amqp10/rotation.ts'
+import type { BacklogProblem } from '../backlog/backlog-queue.ts'
+import type { ShovelIdentity } from '../backlog/shovel-backlog.ts'
 import type { StreamPosition } from '../carrying/stream-cursor.ts'
 import type { Tally } from '../carrying/tally.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
 import { type LinkParts, RecurringRun } from './recurring-run.ts'
+import type { WantedBacklog } from './shovel-ends.ts'
 import { COUNT_MS, POSITION_MS, type Progress, ReleasedPosition, type WatchRelease } from './shovel-progress.ts'
-import { type Past, type ShovelIdentity, ShovelRun } from './shovel-run.ts'
+import { type Past, ShovelRun } from './shovel-run.ts'
 import { needsPosition } from './stream-start.ts'
 
 /** The addresses of the source and the destination. */
@@ -22,6 +25,7 @@ interface ShovelOwner {
   readonly position?: StreamPosition | undefined
   readonly watchRelease?: WatchRelease | undefined
   stored(): Progress
+  backlog(): Promise<WantedBacklog | undefined>
   isLocalQueue(vhost: string, name: string): boolean
   /** False for a static shovel on a node that has no file for positions. */
   readonly canStore: boolean
@@ -39,6 +43,7 @@ export class Shovel {
   readonly #released: ReleasedPosition
   #past: Progress & Pick<Past, 'rotation' | 'isQueue'>
   #countTimer: Timer | undefined
+  #backlog: Pick<ShovelStatus, 'hasBacklog' | 'backlogProblem'> = {}
   /** Set while a stopped run waits for its last confirms, which the next run must not count again. */
   #afterStop: 'restart' | 'end' | undefined
 
@@ -62,6 +67,8 @@ export class Shovel {
       begin: ({ recovery, running, waiting, interrupted }) =>
         new ShovelRun(identity, settings, { ...this.#past, recovery, tally }, parts, {
           stored: owner.stored,
+          backlog: owner.backlog,
+          backlogOpened: (problem) => this.#backlogOpened(problem, parts),
           isLocalQueue: owner.isLocalQueue,
           ensureStored: async (progress) => {
             const isMissing = (): boolean => owner.canStore && !owner.stored().stream
@@ -113,6 +120,7 @@ export class Shovel {
     const ends = life.kind === 'running' ? life.facts : undefined
     return {
       ...this.#identity,
+      ...this.#backlog,
       state: life.kind,
       sinceMs,
       reason: life.kind === 'terminated' ? life.reason : null,
@@ -157,6 +165,15 @@ export class Shovel {
     this.#life.stop()
   }
 
+  #backlogOpened(problem: BacklogProblem | undefined, { log }: LinkParts): void {
+    if (problem !== undefined && this.#backlog.backlogProblem === undefined) {
+      const fields = { ...this.#identity, reason: problem.reason }
+      if (problem.isTemporary) log.warn('shovel queue refused: messages are lost while the shovel is down', fields)
+      else log.warn('shovel queue arguments refused: the queue keeps its settings', fields)
+    }
+    this.#backlog = { hasBacklog: problem?.isTemporary !== true, ...(problem && { backlogProblem: problem }) }
+  }
+
   #report(): void {
     const { left, stream, start } = this.#life.run?.progress ?? this.#past
     this.#owner.progressed({ left, stream, start, released: this.#released.next(stream) }, () => undefined)
@@ -180,6 +197,9 @@ export type ShovelStatus = {
   readonly willRetry?: boolean
   /** The messages since the shovel started on this node. */
   readonly traffic?: { readonly confirmed: number; readonly nacked: number; readonly unconfirmed: number }
+  /** Whether the source kept the shovel's messages across runs, when a run last opened it. */
+  readonly hasBacklog?: boolean
+  readonly backlogProblem?: BacklogProblem
   /** The addresses without credentials, while the shovel runs. */
   readonly source: string | null
   readonly destination: string | null

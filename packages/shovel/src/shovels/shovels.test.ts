@@ -94,6 +94,7 @@ describe('status', () => {
       { ...FROM_EXCHANGE, ...TO_EXCHANGE },
       {
         ...NO_QUEUES,
+        hasBacklog: true,
         sourceExchange: 'in-x',
         sourceExchangeKey: 'in-key',
         destinationExchange: 'out-x',

@@ -3,14 +3,17 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL } from '@warren/model'
+import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_ID } from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
+import { BacklogRemovals } from '../backlog/backlog-removals.ts'
+import { backlogOf, lacksId, type ShovelIdentity, storedBacklogOf } from '../backlog/shovel-backlog.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
 import { NO_VHOST, readShovel, type ShovelSettings, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import { ownerOf } from './owner-of.ts'
 import type { LinkParts } from './recurring-run.ts'
 import { Shovel, type ShovelStatus } from './shovel.ts'
+import type { WantedBacklog } from './shovel-ends.ts'
 import {
   type Definition,
   decodeProgress,
@@ -22,8 +25,12 @@ import {
   storedProgress,
   type WatchRelease,
 } from './shovel-progress.ts'
-import type { ShovelIdentity } from './shovel-run.ts'
 import { sourceHashes } from './stream-start.ts'
+
+/** A quorum queue on fewer nodes would be unavailable whenever any of them is. */
+const QUORUM_NODES_MIN = 3
+/** A shovel's id has two random numbers below this one. */
+const ID_RANGE = 2 ** 32
 
 interface ShovelsOptions extends LinkParts {
   readonly self: NodeId
@@ -35,7 +42,7 @@ interface ShovelsOptions extends LinkParts {
   metadata(): Metadata
   /** False while the node refuses clients. Another node may then be running its shovels. */
   mayRun(): boolean
-  /** Proposes the parameter with a shovel's progress. Calls `done` with any outcome. A shovel repeats a failed call. */
+  /** Proposes the parameter with a shovel's progress or id. Calls `done` with any outcome. A shovel repeats a failed call. */
   saveProgress(parameter: ParameterRecord, done: () => void): void
   /** Called when a shovel has moved its limit of messages, so that its parameter is deleted. */
   finished(parameter: ParameterRecord): void
@@ -55,6 +62,7 @@ export class Shovels {
   /** By name: the messages that a static shovel with `delete_after` has yet to move. */
   readonly #staticLeft = new Map<string, number>()
   readonly #tallies: Tallies
+  readonly #removals: BacklogRemovals
   readonly #isLocalQueue = (vhost: string, name: string): boolean => {
     const queue = this.#options.metadata().queue(vhost as VhostName, name as QueueName) // Only a lookup.
     return queue !== undefined && !isStream(queue)
@@ -65,6 +73,9 @@ export class Shovels {
     this.#options = options
     this.#staticWanted = new Map(options.staticShovels?.map((shovel) => [shovel.name, shovel]))
     this.#tallies = new Tallies(options.clock.wallMs())
+    const isOwner = (key: string): boolean =>
+      options.mayRun() && ownerOf(key, options.metadata().members()) === options.self
+    this.#removals = new BacklogRemovals({ ...options, isOwner })
     this.follow()
   }
 
@@ -72,17 +83,18 @@ export class Shovels {
   follow(): void {
     const { self, metadata, mayRun } = this.#options
     const wanted = new Map<string, ParameterRecord>()
-    const defined = new Set<string>()
+    const defined = new Map<string, ParameterRecord>()
     const members = [...metadata().members()]
     const isOff = this.#isOver || !mayRun()
     this.#followStatic(isOff)
     for (const parameter of metadata().parameters()) {
       if (parameter.component !== SHOVEL) continue
       const key = keyOf(parameter.vhost, parameter.name)
-      defined.add(key)
+      defined.set(key, parameter)
       if (!isOff && ownerOf(key, members) === self) wanted.set(key, parameter)
     }
     this.#tallies.keep((vhost, name) => defined.has(keyOf(vhost, name)))
+    if (!this.#isOver) this.#removals.follow(defined)
     const stopped = new Map<string, RunningShovel>()
     for (const [key, running] of this.#running) {
       if (wanted.get(key)?.value === running.definition.text) continue
@@ -112,6 +124,7 @@ export class Shovels {
 
   stop(): void {
     this.#isOver = true
+    this.#removals.stop()
     this.follow()
   }
 
@@ -141,8 +154,12 @@ export class Shovels {
       })
       const canStore = staticProgress !== undefined
       const isLocalQueue = this.#isLocalQueue
-      const owner = { tally: new Tally(), watchRelease, stored, isLocalQueue, canStore, progressed, done }
-      this.#staticRunning.set(name, new Shovel({ vhost: NO_VHOST, name }, settings, this.#options, owner))
+      const identity = { vhost: NO_VHOST, name }
+      // A static shovel runs on every node, and each needs its own subscription.
+      const own = backlogOf(identity, settings, this.#options.self)
+      const backlog = async (): Promise<WantedBacklog | undefined> => own && { ...own, mayReplicate: false }
+      const owner = { tally: new Tally(), watchRelease, stored, backlog, isLocalQueue, canStore, progressed, done }
+      this.#staticRunning.set(name, new Shovel(identity, settings, this.#options, owner))
     }
   }
 
@@ -162,6 +179,7 @@ export class Shovels {
       position: isContinued ? former.shovel.position : undefined,
       watchRelease: this.#options.watchRelease,
       stored: () => storedProgress(metadata(), parameter, definition),
+      backlog: () => this.#backlogOf(parameter, settings),
       isLocalQueue: this.#isLocalQueue,
       canStore: true,
       progressed: (current, settled) => {
@@ -174,6 +192,19 @@ export class Shovels {
       done: () => this.#options.finished(parameter),
     })
     this.#running.set(key, { definition, shovel })
+  }
+
+  /** SHOVEL-18. The id is stored before the backlog exists, so that no failover can lose the backlog's name. */
+  async #backlogOf(shovel: ParameterRecord, settings: ShovelSettings): Promise<WantedBacklog | undefined> {
+    const { metadata, saveProgress, random } = this.#options
+    if (lacksId(metadata(), shovel, settings)) {
+      const value = JSON.stringify([random.below(ID_RANGE), random.below(ID_RANGE)])
+      await new Promise<void>((resolve) => saveProgress({ ...shovel, component: SHOVEL_ID, value }, resolve))
+      if (lacksId(metadata(), shovel, settings)) throw new Error("the name of the shovel's queue could not be stored")
+      this.follow() // The deletion of the backlog will need the id.
+    }
+    const backlog = storedBacklogOf(metadata(), shovel)
+    return backlog && { ...backlog, mayReplicate: [...metadata().members()].length >= QUORUM_NODES_MIN }
   }
 }
 

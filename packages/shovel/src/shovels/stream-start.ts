@@ -28,8 +28,8 @@ import { bodyHash, type StreamPosition } from '../carrying/stream-cursor.ts'
 import { consumersOf, STREAM_OFFSET, type StreamStart } from '../client/channel-calls.ts'
 import { Refused } from '../client/client-connection.ts'
 import type { RunConnections } from '../client/run-connections.ts'
+import { hash } from '../parameters/hash.ts'
 import type { ShovelSettings } from '../parameters/shovel-parameter.ts'
-import { hash } from './owner-of.ts'
 
 /** A position in time is set back by this much, in case the source's clock is behind. */
 export const CLOCK_BEHIND_MS = 5_000

@@ -183,6 +183,8 @@ export class BasicPeer {
 function usualResponse(method: Method): Method | undefined {
   if (method.kind === 'connection.start-ok') return tune(0)
   if (method.kind === 'queue.declare') return queueDeclared(0, 0, method.queue || undefined)
+  if (method.kind === 'basic.get' && method.queue.startsWith('shovel.')) return { kind: 'basic.get-empty' }
+  if (method.kind === 'queue.delete') return { kind: 'queue.delete-ok', messageCount: 0 }
   if (method.kind.endsWith('-ok') || ['basic.ack', 'basic.nack', 'basic.get'].includes(method.kind)) return undefined
   return { ...method, kind: `${method.kind}-ok` } as Method // The other responses only repeat fields of their requests.
 }

@@ -57,6 +57,8 @@ export async function startedRun(setup: RunSetup = {}) {
   past.recovery.isSingleMessage = setup.isSingleMessage ?? false
   const owner = {
     stored: setup.stored ?? (() => ({})),
+    backlog: async () => undefined,
+    backlogOpened: vi.fn(),
     isLocalQueue: () => setup.isLocalQueue ?? false,
     ensureStored: vi.fn(setup.ensureStored ?? (async () => true)),
     running: vi.fn(),

@@ -6,9 +6,21 @@ const AMQP10 = 'test/conformance/links/amqp10-links.test.ts'
 const STREAM = 'packages/server/src/links/shovel-stream.test.ts'
 const WORKLOAD = 'packages/shovel/src/shovels/stream-workload.test.ts'
 const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
+const BACKLOG = 'packages/shovel/src/backlog'
+const BACKLOG_TEST = 'packages/shovel/src/shovels/backlog.test.ts'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('links', `${BACKLOG}/shovel-backlog.ts`, BACKLOG_TEST, {
+    'clusters-share-a-backlog': ['identity.name, id, ', 'identity.name, ', 'SHOVEL-18'],
+  }),
+  ...faultsIn('links', `${BACKLOG}/backlog-queue.ts`, BACKLOG_TEST, {
+    'refusal-deletes-a-backlog': ['ready > 0 || consumers > 0', 'consumers > 0', 'SHOVEL-20'],
+  }),
+  ...faultsIn('links', `${BACKLOG}/backlog-removals.ts`, BACKLOG_TEST, {
+    'any-change-deletes-the-backlog': ['?.queue === backlog.queue', '?.queue === null', 'SHOVEL-17'],
+    'copy-deletes-the-original-backlog': ['isCopy && backlog', 'false && backlog', 'SHOVEL-21'],
+  }),
   ...faultsIn('links', 'packages/shovel/src/carrying/recovery.ts', FAILING_SOURCE, {
     'reconnects-with-full-prefetch': ['recovery.isSingleMessage ? 1 : prefetch', 'prefetch', 'RECONNECT-1'],
     'rejoins-a-stream-at-its-end': [
@@ -28,7 +40,7 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
     'keeps-the-offset-of-a-refilled-stream': ['hash === sample.hash', 'hash >= 0', 'SHOVEL-13'],
   }),
   ...faultsIn('links', 'packages/model/src/merge/shovel-positions.ts', WORKLOAD, {
-    'merges-a-shovel-before-its-position': ['[position, definition]', '[definition, position]'],
+    'merges-a-shovel-before-its-position': ['[...position, definition]', '[definition, ...position]'],
   }),
   ...faultsIn('links', 'packages/shovel/src/shovels/shovel-progress.ts', WORKLOAD, {
     'keeps-the-offset-of-a-losing-side': ['history.includes(place)', 'true', 'SHOVEL-11'],

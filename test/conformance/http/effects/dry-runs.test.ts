@@ -95,6 +95,12 @@ test('the deletion of a shovel from an exchange counts the messages that wait fo
   await expect.poll(async () => (await api.must('GET', '/shovels'))[0]?.state, SETTLED).toBe('running')
   await publish(channel, 'amq.direct', 'k', 27)
 
+  const change = (changes: object) =>
+    api.dryRun('PUT', '/parameters/shovel/%2F/s', { value: { ...ends, 'dest-queue': 'full', ...changes } })
+  expect((await api.dryRun('DELETE', '/shovels/vhost/%2F/s/restart')).totals.lost, 'a restart').toBe(0)
+  expect((await change({ 'dest-queue': 'other' })).totals.lost, 'another destination').toBe(0)
+  expect((await change({ 'src-exchange-key': 'other' })).totals.lost, 'another source').toBe(27)
+
   const effects = await api.dryRun('DELETE', '/shovels/vhost/%2F/s')
 
   expect(effects).toMatchObject({
@@ -106,11 +112,13 @@ test('the deletion of a shovel from an exchange counts the messages that wait fo
   await expect.poll(() => lengthOf(effects.messages[0].object.name), SETTLED).toBeUndefined()
 })
 
-test('the restart of a shovel from an exchange loses the messages that its dry run counts', async () => {
+test('the restart of a shovel with a temporary queue loses the messages that its dry run counts', async () => {
   const channel = await openChannel()
   await channel.assertQueue('blocked', { maxLength: 0, overflow: 'reject-publish' })
   const ends = { 'src-uri': 'amqp://', 'src-exchange': 'amq.direct', 'src-exchange-key': 'r', 'dest-uri': 'amqp://' }
-  await api.must('PUT', '/parameters/shovel/%2F/r', { value: { ...ends, 'dest-queue': 'blocked' } })
+  await api.must('PUT', '/parameters/shovel/%2F/r', {
+    value: { ...ends, 'dest-queue': 'blocked', 'src-queue-temporary': true },
+  })
   onTestFinished(() => api.must('DELETE', '/parameters/shovel/%2F/r'))
   await expect
     .poll(async () => (await api.must('GET', '/shovels/vhost/%2F/r').catch(() => ({}))).state, SETTLED)

@@ -13,6 +13,7 @@ import {
   type Metadata,
   nodeGroupOf,
   REPLACED_MEMBER,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
 } from '@warren/model'
@@ -87,6 +88,7 @@ const NOT_DATA: ReadonlySet<string> = new Set([
   IMPORTED_DEFINITIONS,
   LAST_BACKUP,
   REPLACED_MEMBER,
+  SHOVEL_ID,
   SHOVEL_PROGRESS,
   UNREACHABLE_MEMBER,
 ])

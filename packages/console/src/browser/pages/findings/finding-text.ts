@@ -75,8 +75,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     if (facts['abandoned_by_shovel'] === true)
       return {
         title: `abandoned subscription of a shovel, with ${messages}`,
-        advice:
-          'No shovel will read this queue again. Move any messages that you need, delete the queue, and set container_id in the shovel’s src-uri.',
+        advice: 'No shovel will read this queue again. Move any messages that you need, and delete the queue.',
       }
     if (facts['wait_queue'] === true)
       return { title: `wait queue with ${messages}`, advice: 'Each message is dead-lettered when its TTL ends.' }
@@ -100,6 +99,17 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     isObstructed(state)
       ? { title: 'the shovel cannot deliver', advice: obstructionText(reason) }
       : { title: 'the shovel has stopped', advice: `Last error: ${String(reason)}` },
+  shovel_queue_full: ({ bytes, limit_bytes: limit }) => ({
+    title: `the queue of a shovel has reached ${Math.floor((100 * number(bytes)) / number(limit))} % of its size limit`,
+    advice: 'By default, a full queue rejects publishes. Repair or delete the shovel, or raise x-max-length-bytes.',
+  }),
+  shovel_queue_refused: ({ temporary, reason }) => ({
+    title:
+      temporary === true
+        ? 'the shovel has only a temporary queue, and loses messages while it is down'
+        : 'the shovel’s existing queue does not have its src-queue-args',
+    advice: `The source has answered: ${String(reason)}. Correct that, and restart the shovel.`,
+  }),
   link_down: ({ upstream, state, reason }) => ({
     title: `the federation link to upstream ${String(upstream)} ${isObstructed(state) ? 'cannot deliver' : 'is down'}`,
     advice: isObstructed(state) ? obstructionText(reason) : `Last error: ${String(reason)}`,
