@@ -65,7 +65,7 @@ export class DeferredParts implements ConfirmParts {
   #client: RefusedClient | undefined = undefined
 
   /** The client may never ask for the outcome, so each failure is recorded as a drop. */
-  recordIn(refusals: Refusals, client: RefusedClient): void {
+  recordIn(refusals: Refusals, client?: RefusedClient): void {
     this.#refusals = refusals
     this.#client = client
   }

@@ -33,6 +33,8 @@ export interface Stream extends QueueOperations {
 
   /** Hot. Appends AMQP 0-9-1 content as an AMQP 1.0 message. Use it through `MessageDispatcher`. */
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void
+  /** Appends a batch that an earlier run of this node has saved (PRODUCER-6). Check `takesPublishes` first. */
+  publishChunk(chunk: Buffer): void
   /** As `publish`, with one part. The stream discards the message unless `id` is above the publisher's last one. */
   publishAs(publisher: string, id: number, message: MessageRef, tracker: ConfirmParts): void
   /**

@@ -20,11 +20,12 @@ import {
 export const DISCONNECTED_MS_MAX = 60_000
 
 /** Only `fulfilled` is the awaited event. A new wait should consider each of the others. */
-export type WaitEnd = 'fulfilled' | 'clientLeft' | 'superseded' | 'queueDeleted' | 'nodeGone' | 'timedOut' | 'stopped'
+export type WaitEnd =
+  'fulfilled' | 'clientLeft' | 'superseded' | 'queueDeleted' | 'purged' | 'nodeGone' | 'timedOut' | 'stopped'
 export type NodeWaitEnd = Extract<WaitEnd, 'fulfilled' | 'nodeGone' | 'timedOut' | 'stopped'>
 export type WaitEndings<Held, End extends WaitEnd> = Readonly<Record<End, (held: Held) => void>>
 
-/** Why an awaited node does not respond. `absent`: it was declared unreachable, and may return. */
+/** Why an awaited node does not respond. `absent`: it may return. */
 export type Outage = 'disconnected' | 'absent' | 'gone'
 
 export class Wait<Held, End extends WaitEnd> {
@@ -73,7 +74,9 @@ export function outageOfMember(member: MemberRecord | undefined): Outage {
   return isMemberLive(member) ? 'disconnected' : 'gone'
 }
 
+/** A durable queue outlasts its node, so it may return for as long as it exists. */
 export function outageOfQueue(metadata: Metadata, queue: QueueRecord): Outage {
+  if (queue.durable) return 'absent'
   if (queue.state !== 'down') return 'disconnected'
   return awaitsReturn(metadata, queue) ? 'absent' : 'gone'
 }

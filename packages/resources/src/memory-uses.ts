@@ -41,8 +41,8 @@ export const MEMORY_USES = {
   /** Further annotations are dropped. */
   annotations: { share: 0.05, text: 'the annotations that consumers add to messages' },
   backlog: { share: 0.08, text: 'messages that wait for slow subscribers outside a queue' },
-  /** Further ones are dropped. */
-  stalled: { share: 0.1, text: 'publishes without confirms that wait for an unreachable node' },
+  /** They go to disk, and are dropped only if that has no space. */
+  stalled: { share: 0.1, text: 'publishes without confirms that wait for an unavailable queue' },
   /** Each link buffers little more than one message. */
   shovel: { share: 0.1, text: 'the buffers of shovels and federation links', isPaced: true },
   /** Dead-lettering and moves of large messages wait. */

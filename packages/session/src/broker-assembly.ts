@@ -16,6 +16,7 @@ import {
   type SpanSink,
   Tracer,
   Turn,
+  type WaitingFolder,
   type WatchEndings,
 } from '@warren/broker'
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
@@ -73,6 +74,8 @@ export interface BrokerOptions {
   readonly messageLog: MessageLog
   /** The queues that `MessageLog.open` recovered. */
   readonly recovered: RecoveredQueues
+  /** As in `QueueDirectoryOptions`. */
+  readonly waitingFolder?: WaitingFolder | undefined
   /** From `openStreamStorage`. It may be absent only where no stream is ever used. */
   readonly streams?: StreamOptions | undefined
   readonly clock: Clock
@@ -223,6 +226,7 @@ function createQueues(
     lanes,
     messageLog,
     recovered,
+    waitingFolder: options.waitingFolder,
     turn,
     clock,
     timers,

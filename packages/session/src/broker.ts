@@ -464,19 +464,23 @@ export class Broker {
 
   /** Closes the clients, and then the queues. The caller closes the message log. */
   stop(done: () => void): void {
-    this.stopClients(() => {
-      this.#connectionTimer.end()
-      this.#routeSweeper.stop()
-      for (const extension of this.#extensions) extension.stop()
-      this.transactions.close()
-      this.commits.stop()
-      this.turn.stop() // The queues write their settlements.
-      for (const unsubscribe of this.#subscriptions) unsubscribe()
-      this.#context.streamConsumers.close()
-      this.streamGroups.close()
-      this.directory.close()
+    this.stopClients(() => this.directory.pauseWaiting(() => this.#stopQueues(done)))
+  }
+
+  #stopQueues(done: () => void): void {
+    this.#connectionTimer.end()
+    this.#routeSweeper.stop()
+    for (const extension of this.#extensions) extension.stop()
+    this.transactions.close()
+    this.commits.stop()
+    this.turn.stop() // The queues write their settlements.
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
+    this.#context.streamConsumers.close()
+    this.streamGroups.close()
+    this.directory.close()
+    this.#messageLog.flush()
+    this.directory.dispatcher.waiting.save(() => {
       this.#refusalLog.stop()
-      this.#messageLog.flush()
       done()
     })
   }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { openStalling } from '../../amqp/test-support/stalling-cluster.ts'
+import { openStalling, passSlowly } from '../../amqp/test-support/stalling-cluster.ts'
 import { StompClient } from '../test-support/stomp-client.ts'
 
 test("a subscription, and messages without a receipt, wait for their queue's stalled node", async () => {
@@ -68,18 +68,55 @@ describe('the receipt of DISCONNECT reports the outcome of the messages that hav
   test.each([
     ['in transit', {}],
     ['unsent', {}],
-    ['in transit', { mirrors: ['b'] }],
     ['in transit', STREAM],
-  ])('messages that were %s are dropped with the node of a queue with %j', async (stage, facts) => {
+  ])('messages that were %s outlast the node of a queue with %j', async (stage, facts) => {
     const { cluster, client, declare } = await disconnectInStall(stage, facts)
 
-    for (const node of ['b', 'c']) await declare('nodeDown', node)
+    await declare('nodeDown', 'c')
+    await cluster.pass(2000)
+    expect(await client.summary()).toEqual([])
+    await cluster.reboot('c', cluster.node('c').disk, { peers: ['a', 'b'] })
+    await cluster.pass(3000)
+
+    expect(await client.summary()).toEqual(['RECEIPT bye'])
+  })
+
+  test('the wait for the receipt has a deadline', async () => {
+    const { cluster, client } = await disconnectInStall('unsent')
+
+    await passSlowly(cluster, 91_000)
+
+    expect(await client.summary()).toEqual(['ERROR Message not stored yet bye'])
+  })
+
+  test.each(['in transit', 'unsent'])('messages that were %s are dropped with a transient queue', async (stage) => {
+    const { cluster, client, declare } = await disconnectInStall(stage, { durable: false })
+
+    await declare('nodeDown', 'c')
     await cluster.pass(2000)
 
     expect(await client.summary()).toEqual(REJECTED)
   })
 
-  test('a node that has restarted confirms no copy', async () => {
+  test.each([
+    [{}, ['RECEIPT bye']],
+    [{ table: { 'x-max-length': 1, 'x-overflow': 'reject-publish' } }, REJECTED],
+  ])('messages that have waited on disk for a queue with %j cause %j', async (facts, expected) => {
+    const { cluster, stall, resume } = await openStalling(facts)
+    cluster.node('a').broker.memory.setLimit('stalled', 200_000)
+    const client = await StompClient.open(cluster)
+    await stall('c')
+    for (let i = 0; i < 3; i += 1)
+      await client.send('SEND', { destination: '/amq/queue/q' }, 'x'.repeat(70_000)).frames()
+    expect(cluster.node('a').broker.memory.shares.stalled.bytes).toBe(0)
+    expect(await client.send('DISCONNECT', { receipt: 'bye' }).summary()).toEqual([])
+
+    await resume('c')
+
+    expect(await client.summary()).toEqual(expected)
+  })
+
+  test('a node that has restarted confirms no transient copy (REPLAY-6)', async () => {
     const { cluster } = await openStalling()
     const client = await StompClient.open(cluster)
     cluster.node('a').lanes.hold('c')

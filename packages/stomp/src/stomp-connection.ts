@@ -27,7 +27,7 @@ import {
   type SessionError,
   type Transport,
 } from '@warren/session'
-import { rejection } from './commands/receipts.ts'
+import { RECEIPT_WAIT_MS_MAX, rejection, stillWaiting } from './commands/receipts.ts'
 import type { Md5, StompConfig } from './commands/stomp-config.ts'
 import { type SessionHost, StompSession, stompErrorOf } from './commands/stomp-session.ts'
 import { type Frame, type Headers, quoted, StompError } from './frames/frame.ts'
@@ -262,8 +262,19 @@ class StompConnection implements ProtocolConnection, DrivenSink, SessionHost {
     }
     this.#client.close(() => {
       const isAwaited = receiptId !== undefined && this.#state !== 'closed' && !this.#driver.isTransportClosed
-      if (isAwaited && !deferred.isSettled) deferred.onSettled = () => this.#services.timers.soon(respond)
-      else respond()
+      if (!isAwaited || deferred.isSettled) {
+        respond()
+        return
+      }
+      const { timers } = this.#services
+      const deadline = timers.after(RECEIPT_WAIT_MS_MAX, () => {
+        deferred.onSettled = undefined
+        if (this.#state !== 'closed') this.fail(stillWaiting(), receiptId)
+      })
+      deferred.onSettled = () => {
+        deadline.cancel()
+        timers.soon(respond)
+      }
     })
   }
 

@@ -118,6 +118,10 @@ export class StreamHandle implements Stream, ReaderSource {
     else this.#producer.countUnconfirmed()
   }
 
+  publishChunk(chunk: Buffer): void {
+    if (!this.#isDeleted) this.#producer.publishChunk(chunk)
+  }
+
   publishAs(publisher: string, id: number, message: MessageRef, tracker: ConfirmParts): void {
     if (this.#isDeleted) tracker.partDone(0)
     else if (this.takesPublishes && this.#producer.publishAs(publisher, id, message)) this.#producer.confirm(tracker, 0)

@@ -12,6 +12,10 @@ interface CapabilityRow {
 }
 
 const CAPABILITIES = {
+  replayAfterRestart: {
+    flag: WARREN_0_8,
+    without: 'A node that has restarted skips the publishes without confirms that were on their way to it.',
+  },
   safeClassicDeliveryLimit: {
     flag: WARREN_0_8,
     without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",

@@ -214,10 +214,13 @@ function openServices(
   onStop('resource monitor', () => resources.stop())
   metadata.onEvents(() => resources.checkMetadataSpace())
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')
+  const spareDiskBytes = (): number =>
+    (resources.diskFreeBytes ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(limits)
+  broker.directory.dispatcher.waiting.space.spareDiskBytes = spareDiskBytes
   broker.directory.standby.replicas.capacity.resources = () => ({
     hasMemoryAlarm: resources.alarms.includes('memory'),
     hasDiskAlarm: resources.alarms.includes('disk'),
-    spareDiskBytes: (resources.diskFreeBytes ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(limits),
+    spareDiskBytes: spareDiskBytes(),
   })
   return {
     broker,

@@ -6,7 +6,7 @@
  * The package `recovery` takes the decisions about an older or damaged disk, and lists them in their order in its index.ts.
  */
 
-import { takeContent } from '@warren/broker'
+import { takeContent, WaitingFolder } from '@warren/broker'
 import {
   type StartRefusal as ClusterRefusal,
   type ControlLanes,
@@ -245,9 +245,11 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const queueRecovery = new QueueRecovery(metadata, { ...options, log: log.scope('queue') })
   const { messageLog, recovered } = await openMessageLog(options, metadata, diskRecovery, queueRecovery, onStop)
   queueWrites = () => messageLog.durableSequence
+  const waitingFolder = await WaitingFolder.open({ ...options, log: log.scope('queue') })
   const stored = { metadata, messageLog, streams }
+  const forBroker = { ...stored, recovered, waitingFolder }
   const opened = host.openServices(
-    { ...stored, raft, openBroker: (own) => openBroker(brokerOptions, { ...own, ...stored, recovered }, onStop) },
+    { ...stored, raft, openBroker: (own) => openBroker(brokerOptions, { ...own, ...forBroker }, onStop) },
     onStop,
   )
   const { broker } = opened

@@ -8,20 +8,24 @@ const NOWHERE = { routingKey: 'nowhere' }
 /** With and without a property that takes the message off the fast path. */
 const PATHS = [[{}], [{ headers: { note: 1 } }]]
 
+/** No message can wait on the scripted node, as if its limit were reached. */
+const FULL = expect.stringContaining('closed: a message was dropped: its queue is unavailable')
+const NO_QUORUM = expect.stringContaining('closed: a message was dropped: this node knows no queue')
+
 describe.each(PATHS)('a publish with %j', (content) => {
   test.each([
     // The queue, mandatory, confirms; the effects; returned, dropped.
     ['up', false, false, ['published to q'], 0, 0],
     ['up', true, true, ['published to q'], 0, 0],
-    ['down', false, false, ['published to q'], 0, 1],
+    ['down', false, false, ['published to q', FULL], 0, 1],
     ['down', false, true, ['published to q'], 0, 0],
-    ['down', true, false, ['returned 0', 'published to q'], 1, 0],
+    ['down', true, false, ['returned 0', 'published to q', FULL], 1, 0],
     ['down', true, true, ['returned 1', 'published to q'], 1, 0],
     ['missing', false, false, ['barrier'], 0, 1],
     ['missing', false, true, ['barrier', 'confirmed 1'], 0, 1],
     ['missing', true, false, ['barrier', 'returned 0'], 1, 0],
     ['missing', true, true, ['barrier', 'returned 1', 'confirmed 1'], 1, 0],
-    ['unverified', false, false, ['barrier'], 0, 1],
+    ['unverified', false, false, ['barrier', NO_QUORUM], 0, 1],
     ['unverified', false, true, ['barrier', 'rejected 1'], 0, 0],
     ['unverified', true, false, ['barrier', 'returned 0'], 1, 0],
     ['unverified', true, true, ['barrier', 'returned 1', 'rejected 1'], 1, 0],
@@ -134,7 +138,7 @@ test('a message that is returned while confirms are skipped has no sequence numb
   client.publish()
   channel.publisher.skipConfirms(true)
   client.publish({ mandatory: true })
-  expect(node.run()).toEqual(['published to q', 'returned 0', 'published to q'])
+  expect(node.run()).toEqual(['published to q', 'returned 0', 'published to q', FULL])
 })
 
 test('a closing channel sends the confirms that are due, and no later ones', () => {

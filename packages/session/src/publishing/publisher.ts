@@ -17,7 +17,7 @@ import {
 } from '@warren/broker'
 import { contentBitsOffset, FRAME_HEAD_BYTES, PropertyScan, PUBLISH_MANDATORY, readU32 } from '@warren/codec'
 import { MessageRef, NO_TTL, type QueueUid, WORK } from '@warren/kernel'
-import { isTransitFull, type Lease } from '@warren/resources'
+import { type FlowGate, isTransitFull, type Lease } from '@warren/resources'
 import type { Consumers } from '../consuming/consumers.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
 import { Refusal } from '../node/session-error.ts'
@@ -53,6 +53,11 @@ const FRESH_MS = 2
 const DEFERRED_BYTES_MAX = 262_144
 /** Much longer than a proposal takes to time out, so that a publisher does not spend its time waiting for failures. */
 const GROUPS_PAUSE_MS = 30_000
+
+const DROP_REASONS = {
+  outageBufferFull: 'its queue is unavailable, and the limit for waiting publishes is reached',
+  noMetadataQuorum: 'this node knows no queue for it, and cannot reach a majority of the disc nodes',
+} as const
 
 export class ChannelPublisher implements Publisher {
   published = 0
@@ -90,6 +95,8 @@ export class ChannelPublisher implements Publisher {
   #freshUntilMs = 0
   /** The last barrier could not confirm that a queue does not exist. */
   #hasDoubt = false
+  /** The channel has published without a confirm, so messages of its own may be waiting for their queues. */
+  #mayHaveWaiting = false
   /** Until then no queue is given message groups, because an attempt has failed. */
   #groupsPausedUntilMs = 0
 
@@ -217,14 +224,14 @@ export class ChannelPublisher implements Publisher {
         return
       }
 
-      if (isTransitFull(this.#scope.host.account) && this.#waitsForTargets(route.targets, source, start, end)) {
+      if (this.#waitsForTargets(route.targets, source, start, end)) {
         message.dropSource()
         return
       }
 
       const isReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
       if (isReply) this.#reply([route.routingKey], message)
-      else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end)) {
+      else if (route.outcome === 'unroutable' && !this.#isUnroutable(source, start, bits, end, message)) {
         message.dropSource()
         return
       }
@@ -257,11 +264,17 @@ export class ChannelPublisher implements Publisher {
     return false
   }
 
-  /** TRANSIT-2. If this returns true, the channel is busy until the targets' gates have opened, and then retries. */
+  /** Hot. If this returns true, the channel is busy until the targets' gates have opened, and then retries. */
   #waitsForTargets(targets: readonly QueueHandle[], source: Buffer, start: number, end: number): boolean {
     const scope = this.#scope
-    if (this.transaction !== undefined) return false // The message goes no further until its commit.
-    const gate = scope.broker.dispatcher.shutGateOf(targets, this.#properties.isPersistent)
+    const { host, broker } = scope
+    const { dispatcher } = broker
+    let gate: FlowGate | undefined
+    if (this.#mayHaveWaiting && !dispatcher.waiting.isEmpty)
+      gate = dispatcher.waiting.gateBefore(host.vhost, targets, this.#mayWait)
+    // TRANSIT-2. The message of a transaction goes no further until its commit.
+    if (isTransitFull(host.account) && this.transaction === undefined)
+      gate ??= dispatcher.shutGateOf(targets, this.#properties.isPersistent)
     if (gate === undefined) return false
 
     scope.host.waitAtGate(gate)
@@ -294,10 +307,17 @@ export class ChannelPublisher implements Publisher {
 
     const isKeyReply = route.isReply && this.#scope.broker.replies.isAddress(route.routingKey)
     const isReply = isKeyReply || message.replyNames.length > 0
-    if (message.targets.length === 0 && !isReply && !this.#isUnroutable(source, start, bits, end)) return
+    if (message.targets.length === 0 && !isReply) {
+      // Only the address of a waiting message is routed again, and it would not be scheduled.
+      const isSimple =
+        message.extraKeys.length === 0 && message.deliveryTimeMs === undefined && !this.#mode.isScheduling
+      const simple =
+        isSimple && this.#isInDoubt ? examinedMessage(this.#scope, this.#message, message, scan) : undefined
+      if (!this.#isUnroutable(source, start, bits, end, simple)) return
+    }
 
     const targets = this.#mode.isExpired ? message.targets.filter(keepsExpired) : message.targets
-    if (isTransitFull(this.#scope.host.account) && this.#waitsForTargets(targets, source, start, end)) return
+    if (this.#waitsForTargets(targets, source, start, end)) return
 
     const isGrouping = this.#mode.isGrouping && this.#scope.broker.clock.nowMs() >= this.#groupsPausedUntilMs
     const ungrouped = isGrouping ? findUngrouped(this.#scope, route.exchange, targets) : undefined
@@ -376,6 +396,7 @@ export class ChannelPublisher implements Publisher {
     // A message that its queue has synced is synced by its targets too.
     if (host.isForwarder === true && this.#confirms !== undefined) message.persist()
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
+    this.#mayHaveWaiting ||= message.mayWait
 
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
     const isReturned = isMandatory && (this.#lateReturns.reachesNone(targets, message) || isHistoryOnly(targets))
@@ -387,8 +408,8 @@ export class ChannelPublisher implements Publisher {
     message.pendingReturn = mayReturnLater ? this.#lateReturns.pendingFor(targets) : undefined
 
     // With confirms, a message for queues that are down is rejected, which does not count as dropped.
-    const isDropped =
-      targets.length === 0 || (confirms === undefined && this.#lateReturns.reachesNone(targets, message))
+    const isMissed = message.mayWait && this.#lateReturns.reachesNone(targets, message)
+    const isDropped = targets.length === 0 || (confirms === undefined && isMissed)
     if (isDropped && !isReturned) this.dropped += 1
 
     if (targets.length === 0) {
@@ -402,6 +423,15 @@ export class ChannelPublisher implements Publisher {
       if (confirms !== undefined) this.#lastSeqNo += message.runLength - 1
     }
     message.dropSource()
+    if (isMissed && targets.some(({ record }) => record.durable)) this.#closeAfterDrop('outageBufferFull')
+  }
+
+  /** WAITING-2. No queue has the message, and a client without confirms notices only the end of its connection. */
+  #closeAfterDrop(cause: keyof typeof DROP_REASONS): void {
+    const scope = this.#scope
+    const close = (): void => scope.host.closeConnection(`a message was dropped: ${DROP_REASONS[cause]}`, cause)
+    if (scope.isBusy) scope.broker.timers.soon(close)
+    else scope.awaitTurn(close)
   }
 
   /** The copy goes first, because a publish to many other queues makes the channel busy. */
@@ -442,17 +472,54 @@ export class ChannelPublisher implements Publisher {
     if (gate !== undefined) scope.host.waitAtGate(gate)
   }
 
-  /** True if current metadata shows the message is unroutable. Otherwise retries or rejects it, and returns false. */
-  #isUnroutable(source: Buffer, start: number, bits: number, end: number): boolean {
+  /** Whether the client would not notice a nack of the current message. */
+  get #mayWait(): boolean {
+    return this.transaction === undefined && (this.#confirms === undefined || this.isOutcomeIgnored)
+  }
+
+  /** Whether `#isUnroutable` may find that it cannot be known. */
+  get #isInDoubt(): boolean {
+    return this.#isFresh ? this.#scope.doubt !== undefined : this.#hasDoubt
+  }
+
+  /**
+   * True if current metadata shows the message is unroutable. Otherwise retries it, rejects it, or lets `message` wait,
+   * and returns false.
+   */
+  #isUnroutable(source: Buffer, start: number, bits: number, end: number, message: MessageRef | undefined): boolean {
     const nowMs = this.#scope.broker.clock.nowMs()
-    if (this.#isFresh) {
-      this.#freshUntilMs = nowMs + FRESH_MS
-      this.#hasDoubt = this.#scope.doubt !== undefined
-    }
+    this.#hasDoubt = this.#isInDoubt
+    if (this.#isFresh) this.#freshUntilMs = nowMs + FRESH_MS
     if (nowMs >= this.#freshUntilMs) this.#retryAfterBarrier(source, start, end)
-    else if (this.#hasDoubt) this.#refuse(source, start, bits, end)
-    else return true
+    else if (!this.#hasDoubt) return true
+    else if (!this.#mayAwaitQuorum(source, bits)) this.#refuse(source, start, bits, end)
+    else if (!this.#waitsForQuorum(message)) {
+      this.#refuse(source, start, bits, end)
+      this.#closeAfterDrop('noMetadataQuorum')
+    }
     return false
+  }
+
+  /** A mandatory message is returned instead. One side of a partition has a quorum, and routes by its own bindings. */
+  #mayAwaitQuorum(source: Buffer, bits: number): boolean {
+    const isReturned = ((source[bits] as number) & PUBLISH_MANDATORY) !== 0 && this.#confirms === undefined
+    return this.#mayWait && !isReturned && this.#scope.broker.metadata.current.apart.length === 0
+  }
+
+  /** WAITING-5. Returns false if the message cannot wait. */
+  #waitsForQuorum(message: MessageRef | undefined): boolean {
+    const { host, broker } = this.#scope
+    const { waiting } = broker.dispatcher
+    if (message === undefined || !waiting.hasUnroutedCapacity(host.vhost, message)) return false
+
+    this.published += 1
+    host.counters.messageBytes.add(message.bodyBytes)
+    this.#mayHaveWaiting = true
+    const gate = waiting.addUnrouted(host.vhost, message, this.#confirms?.deferred)
+    if (gate !== undefined) host.waitAtGate(gate)
+    if (this.#confirms !== undefined) this.#lastSeqNo += 1
+    this.#confirms?.expect(this.#lastSeqNo, 0)
+    return true
   }
 
   /** The message may have a queue that this node cannot know of, so it must not be confirmed. */

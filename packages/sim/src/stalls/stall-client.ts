@@ -1,10 +1,18 @@
 /** A scripted AMQP client with one channel. Each request runs the cluster until it has been answered. */
-import { EMPTY_TABLE, type FieldTable, type Method } from '@warren/codec'
+import {
+  type BasicProperties,
+  EMPTY_TABLE,
+  type FieldTable,
+  type Method,
+  type PlainTable,
+  plainToTable,
+} from '@warren/codec'
 import { AmqpClient } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 
 const CHANNEL = 1
+const PREFETCH_MAX = 65_535
 const ANSWER_MS_MAX = 15_000
 
 export interface StallQueue {
@@ -80,7 +88,7 @@ export class StallClient {
     return (await this.#answer())?.kind === 'basic.ack'
   }
 
-  send(queue: string, body: string): void {
+  send(queue: string, body: string, properties: BasicProperties = {}): void {
     const method = {
       kind: 'basic.publish',
       exchange: '',
@@ -88,12 +96,28 @@ export class StallClient {
       mandatory: false,
       immediate: false,
     } as const
-    this.#client.send(CHANNEL, method, { properties: {}, body: Buffer.from(body) })
+    this.#client.send(CHANNEL, method, { properties, body: Buffer.from(body) })
   }
 
-  async consume(queue: string, noAck = false): Promise<void> {
+  /** A consumer of a stream has `streamArguments`. */
+  async consume(queue: string, noAck = false, streamArguments?: PlainTable): Promise<void> {
+    if (streamArguments !== undefined)
+      await this.#ask({ kind: 'basic.qos', prefetchSize: 0, prefetchCount: PREFETCH_MAX, global: false })
     const flags = { noLocal: false, noAck, exclusive: false, noWait: false }
-    await this.#ask({ kind: 'basic.consume', queue, consumerTag: '', ...flags, arguments: EMPTY_TABLE })
+    await this.#ask({
+      kind: 'basic.consume',
+      queue,
+      consumerTag: '',
+      ...flags,
+      arguments: plainToTable(streamArguments ?? {}),
+    })
+  }
+
+  /** Returns whether the broker has answered the close. */
+  async closeInOrder(): Promise<boolean> {
+    const answer = await this.#ask({ kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+    this.close()
+    return answer?.kind === 'channel.close-ok'
   }
 
   close(): void {

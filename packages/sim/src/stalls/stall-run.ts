@@ -20,6 +20,7 @@ import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
 import { World } from '../world/world.ts'
+import { OutageRound } from './outage-round.ts'
 import { StallClient, type StallQueue } from './stall-client.ts'
 import { WorkQueues } from './work-queues.ts'
 
@@ -71,7 +72,15 @@ export class StallRun {
     const extra = world.pick<Stall>(['brief', 'timed', 'absence']) ?? 'timed'
     const stalls: readonly Stall[] = ['absence', extra, 'long', 'timed']
     for (const [number, stall] of stalls.entries()) await this.#play(stall, await this.#prepare(number))
+    if (this.#size >= 3) await this.#playOutages()
     return { seed: world.seed, events: world.ran, ...world.dormancy, stops: stalls.length, returns: this.#returns }
+  }
+
+  #playOutages(): Promise<void> {
+    const nodes = [...this.#cluster.nodes.values()]
+    const holder = present(this.#world.pick(nodes))
+    const leader = present(this.#world.pick(nodes.filter((node) => node !== holder)))
+    return new OutageRound(this.#world, this.#cluster, holder, leader).run()
   }
 
   async #prepare(number: number): Promise<Round> {

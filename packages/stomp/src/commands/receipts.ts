@@ -5,7 +5,7 @@
  * rejected.
  * STOMP-2 A frame that asked for a receipt and whose message was rejected gets an ERROR instead, and the connection
  * closes.
- * STOMP-6 A message without a receipt that waits for a stalled node delays only the receipt of DISCONNECT.
+ * STOMP-6 A message without a receipt that waits for its queue's node delays only the receipt of DISCONNECT.
  */
 import { type Cause, NumberRing, present } from '@warren/kernel'
 import { type ConfirmSink, DeferredParts } from '@warren/session'
@@ -32,6 +32,14 @@ export function rejection(subject: string, limit: string | undefined, cause: Cau
   const problem = limit ?? 'it is full and rejects publishes, or its leader is unavailable'
   const text = `a queue did not accept ${subject}: ${problem}. Other queues may have a copy`
   return new StompError('Message rejected', text, cause)
+}
+
+/** STOMP-6. It is longer than the default time after which an unreachable node counts as gone. */
+export const RECEIPT_WAIT_MS_MAX = 90_000
+
+export function stillWaiting(): StompError {
+  const text = 'an earlier message still waits for a queue whose node is unavailable. It arrives when that node returns'
+  return new StompError('Message not stored yet', text, 'leaderUnreachable')
 }
 
 export class Receipts implements ConfirmSink {

@@ -12,7 +12,8 @@
  * the length of a partition, and their publishers may have given the same ids to other messages since. A batch from
  * before an absence stays refused after its node has returned.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
- * PRODUCER-6 A batch whose messages all `mayWait` stays while the stream `awaitsReturn`, unless it blocks publishers.
+ * PRODUCER-6 Messages that `mayWait` have batches of their own, which stay while the stream is unavailable, and block no
+ * publisher meanwhile. If this node stops then, they join its waiting publishes on disk.
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
@@ -24,7 +25,7 @@ import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDo
 import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
-import { awaitsReturn, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
+import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
 import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
@@ -105,8 +106,8 @@ export class StreamProducer {
   #dropCause: Cause | undefined = undefined
   #closeCause: Cause = 'maintenance'
   #isSealDue = false
-  /** The entries of the open batch that `mayWait`. */
-  #waitingEntries = 0
+  /** Whether the entries of the open batch `mayWait`. */
+  #mayWait = false
   /** As in `SentBatch`, for the open batch. */
   #unconfirmedEntries = 0
 
@@ -148,7 +149,7 @@ export class StreamProducer {
     const bytes = message.contentEnd - message.contentStart
     // Such a message is held once for all its streams.
     const isShared = bytes > BATCH_BYTES || (bytes >= SHARED_BYTES_MIN && pool.isFull)
-    if (!this.#begin(publisher, bytes, isInTransit, isShared)) return false
+    if (!this.#begin(publisher, bytes, isInTransit, isShared, message.mayWait)) return false
 
     if (isShared) this.#shared = pool.share(message, this.#account)
     else {
@@ -156,11 +157,19 @@ export class StreamProducer {
       this.#openBytes += bytes
       pool.openBytes += bytes
     }
-    if (message.mayWait) this.#waitingEntries += 1
 
     // A wide fan-out can fill the window within one turn, before any of its batches is sealed.
     if (pool.isFull) this.gate.shut()
     return true
+  }
+
+  /** As `Stream.publishChunk`. */
+  publishChunk(chunk: Buffer): void {
+    this.seal()
+    this.#mayWait = true
+    this.#unconfirmedEntries = chunkEntries(chunk)
+    this.#lastWithEntries = this.#sequence + 1
+    this.#send(undefined, undefined, chunk)
   }
 
   /** As `Stream.publishAs`. Returns false if the message is refused. */
@@ -292,22 +301,36 @@ export class StreamProducer {
     this.#state = isHopeless ? 'refusing' : 'accepting'
     if (!isHopeless) return
 
-    if (this.#waitingEntries > 0) this.seal()
-    const waiting = this.gate.isShut ? [] : this.#unanswered.filter(({ mayWait }) => mayWait)
-    const keepsWaiting = waiting.length > 0 && awaitsReturn(this.#node.metadata.current, record)
-    if (this.#unanswered.length > (keepsWaiting ? waiting.length : 0)) {
+    if (this.#mayWait) this.seal()
+    if (this.#unanswered.some(({ mayWait }) => !mayWait)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
     }
-    this.#answerAll({ kind: 'leaderDown' }, this.refusalCause, keepsWaiting)
+    this.#answerAll({ kind: 'leaderDown' }, this.refusalCause, true)
   }
 
   /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
   close(error: QueueError, confirmsAll: boolean): void {
+    if (error.kind !== 'notFound' && this.#stalledSinceMs !== undefined) this.#saveWaiting()
     this.#state = 'closed'
     if (error.kind === 'notFound') this.#closeCause = confirmsAll ? 'queueDeleted' : 'leaderUnreachable'
     if (confirmsAll) this.#confirms.settle(Number.POSITIVE_INFINITY)
     this.#answerAll(error, this.#closeCause)
+  }
+
+  /** PRODUCER-6. No client is left to ask for the outcome. */
+  #saveWaiting(): void {
+    const { waiting } = this.#node
+    if (this.#mayWait) this.seal()
+    const saved = new Set<number>()
+    this.#unanswered = this.#unanswered.map((batch) => {
+      if (!batch.mayWait || !waiting.keep([this.#link.record.uid], batch.chunk)) return batch
+      saved.add(batch.message.sequence)
+      return { ...batch, unconfirmedEntries: 0 }
+    })
+    this.#confirms.takeAll((sequence, tracker, seqNo) => {
+      if (!saved.has(sequence)) tracker.partFailed(seqNo, { cause: this.#closeCause, queue: this.#link.record })
+    })
   }
 
   #fenceAll(ids: readonly string[]): void {
@@ -341,18 +364,20 @@ export class StreamProducer {
   }
 
   /** Hot. Makes room for an entry, and returns false if it must be dropped. */
-  #begin(publisher: string, bytes: number, isInTransit = false, isShared = false): boolean {
+  #begin(publisher: string, bytes: number, isInTransit = false, isShared = false, mayWait = false): boolean {
     const builder = this.#builder
     const { lengthLimits } = this.#node
     if (this.#state !== 'accepting') return false
     if (lengthLimits.isOn && !lengthLimits.takes(this.#link.record, bytes, isInTransit)) return false
     const isAlone = isShared || this.#shared !== undefined
-    if (isAlone || publisher !== this.#publisher || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
+    const isOther = publisher !== this.#publisher || mayWait !== this.#mayWait
+    if (isAlone || isOther || builder.isFull || builder.bytes + bytes > BATCH_BYTES) this.seal()
     if (builder.entries === 0 && !isShared) {
       this.#pooled = this.#pool.buffers.take(this.#expectedBytes)
       if (this.#pooled !== undefined) builder.useBuffer(this.#pooled)
     }
     this.#publisher = publisher
+    this.#mayWait = mayWait
     if (!this.#isSealDue) this.#sealLater()
     return true
   }
@@ -377,7 +402,7 @@ export class StreamProducer {
     return difference > 0 || (difference === 0 && readU32(source, idAt + 4) > readU32(buffer, length - 4))
   }
 
-  #send(done: StreamDone<void> | undefined, user?: string): void {
+  #send(done: StreamDone<void> | undefined, user?: string, savedChunk?: Buffer): void {
     const ids = this.#ids.buffer.toString('base64', 0, this.#ids.length)
     this.#ids.reset()
     this.#sequence += 1
@@ -397,10 +422,9 @@ export class StreamProducer {
       ids,
       user,
     }
-    const mayWait = this.#waitingEntries > 0 && this.#waitingEntries === this.#openEntries
-    this.#waitingEntries = 0
+    const mayWait = this.#mayWait
     const shared = this.#shared
-    const chunk = shared?.chunk ?? sealUnassigned(this.#builder)
+    const chunk = savedChunk ?? shared?.chunk ?? sealUnassigned(this.#builder)
     const batch = {
       message,
       chunk,
@@ -422,6 +446,7 @@ export class StreamProducer {
   }
 
   #forgetOpenBatch(): void {
+    this.#mayWait = false
     this.#pooled = undefined
     this.#shared = undefined
     this.#pool.openBytes -= this.#openBytes
@@ -429,7 +454,6 @@ export class StreamProducer {
   }
 
   #answerAll(error: QueueError, cause: Cause, keepsWaiting = false): void {
-    this.#waitingEntries = 0
     this.#builder.reset()
     if (this.#shared !== undefined) this.#pool.unshare(this.#shared)
     this.#forgetOpenBatch()
@@ -481,6 +505,7 @@ export class StreamProducer {
 
   /** The gate is shut only while this stream has batches of its own, so an answer will open it. */
   get #isOverWindow(): boolean {
+    if (this.#state === 'refusing') return false
     return this.#unansweredBytes > (this.#pool.isFull ? 0 : STREAM_WINDOW_BYTES * this.#account.node.budgetScale)
   }
 }

@@ -3,8 +3,12 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const CONSUMING = 'packages/amqp/src/channel/delivering/stalls.test.ts'
 const PUBLISHING = 'packages/amqp/src/channel/publishing/stalls.test.ts'
+const OUTAGES = 'packages/amqp/src/channel/publishing/outages.test.ts'
 
 export const STALL_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/waiting/waiting-publishes.ts', 'test/sim/stalls.test.ts', {
+    'forgets-its-files-at-a-start': ['waitingFolder?.takeFound() ?? []', '[]', 'SIM-STALL-6'],
+  }),
   ...faultsIn('stalls', 'packages/session/src/consuming/failover.ts', CONSUMING, {
     'cancels-a-suspended-consumer': ["servesAlone ? 'retry' : 'awaitReturn'", "'cancel'", 'RESUME-1'],
     'resumes-on-stale-metadata': ['!isCurrent && !servesAlone', 'false', 'RESUME-2'],
@@ -26,20 +30,28 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'takes-a-broken-lane-for-a-departure': ["cause === 'lost' && member.running", 'false', 'SUSPENDED-1'],
     'admits-a-second-exclusive-consumer': ['return !this.#hasLeft(holder)', 'return false', 'SUSPENDED-2'],
   }),
-  ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/publish-replay.ts', PUBLISHING, {
-    'enqueues-a-copy-after-a-restart': ['hasRestarted ? firstUnsent : this.#next', 'this.#next', 'REPLAY-2'],
-    'replays-to-a-queue-that-is-down': ['mayMemberReturn(metadata.current.member(nodeId))', 'false', 'REPLAY-3'],
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', PUBLISHING, {
+    'enqueues-a-copy-after-a-restart': ['if (hasRestarted) this.#recall(firstUnsent)', '', 'REPLAY-2'],
+    'replays-to-a-queue-that-is-down': ['return isMemberAbsent(member)', 'return false', 'REPLAY-3'],
+  }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', OUTAGES, {
+    'reports-an-unsynced-publish': ['sequence <= messageLog.durableSequence', 'true', 'REPLAY-5'],
   }),
   ...faultsIn(
     'stalls',
-    'packages/broker/src/queues/remote/peers/publish-replay.ts',
+    'packages/broker/src/queues/remote/peers/replay-receiver.ts',
     'packages/stomp/src/stalls.test.ts',
     {
       'confirms-a-refused-repetition': ['this.#next >= this.#firstAccepted', 'true', 'REPLAY-4'],
     },
   ),
-  ...faultsIn('stalls', 'packages/broker/src/queues/remote/resend/waiting-publishes.ts', PUBLISHING, {
-    'overtakes-a-waiting-publish': ['this.#backlogs.has(uid) && uid !== this.#sendingUid', 'false', 'WAITING-1'],
-    'waits-without-a-limit': ['message.recordBytes + MESSAGE_BYTES <= freeBytes', 'true', 'WAITING-2'],
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/waiting/waiting-publishes.ts', PUBLISHING, {
+    'overtakes-a-waiting-publish': ['this.#waits.has(uid) && uid !== this.#sendingUid', 'false', 'WAITING-1'],
+    'drops-a-mandatory-message': ['pendingReturn.queueCount === 0', 'false', 'WAITING-4'],
+    'waits-without-a-limit': ['isAvailable || hasCapacity', 'true', 'WAITING-2'],
+  }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/waiting/vhost-backlogs.ts', OUTAGES, {
+    'leaves-sent-messages-in-a-file': ['if (isChanged) {', 'if (isChanged && left.length === 0) {', 'SPILL-2'],
+    'saves-old-messages-last': ["['first', [...inFlight", "['last', [...inFlight", 'SPILL-3'],
   }),
 ]

@@ -13,8 +13,8 @@ export const WAIT_RULE_FAULTS: readonly PlantedFault[] = [
   ...inFile('session/src/connection-driver.ts', {
     'counts-a-closed-connection': ['this.client.leaveLimits()', '', 'FINISH-4'],
   }),
-  ...inFile('broker/src/queues/remote/resend/waiting-publishes.ts', {
-    'drops-a-mandatory-message': ['pendingReturn.queueCount === 0', 'false', 'WAITING-4'],
+  ...inFile('broker/src/wait.ts', {
+    'drops-a-message-with-its-node': ["if (queue.durable) return 'absent'", '', 'WAITING-3'],
   }),
   ...inFile('broker/src/queues/leader/takeover/suspended-consumers.ts', {
     'waits-for-a-client-that-has-left': ['else departed.push(next)', '', 'SUSPENDED-4'],

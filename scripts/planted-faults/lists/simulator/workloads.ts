@@ -147,7 +147,9 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   }),
   ...onlyIn('stalls', 'packages/broker/src/queues/remote/peers/publish-replay.ts', {
     'loses-the-publishes-in-transit': ["this.#wait?.end('fulfilled')", 'this.drop()', 'REPLAY-1'],
-    'enqueues-a-replayed-publish-again': ['return this.#next < this.#firstNew', 'return false', 'REPLAY-2'],
+  }),
+  ...onlyIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', {
+    'enqueues-a-replayed-publish-again': ['if (this.#next < this.#firstNew) return false', '', 'REPLAY-2'],
   }),
   ...onlyIn('carried', 'packages/broker/src/queues/directory/message-dispatcher.ts', {
     'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],

@@ -408,7 +408,7 @@ test('a message for no queue counts as dropped, confirmed or not, unless it is r
   expect(cluster.node('a').broker.listChannels()[0]).toMatchObject({ dropped: 2, returned: 1 })
 })
 
-test('a publish to a queue whose node is down is refused or returned, and counted when nobody asks', async () => {
+test('a publish to a queue whose node is down is refused or returned, unless it has no confirm', async () => {
   const cluster = await BrokerCluster.open(['a', 'b'])
   const [here, there] = [await cluster.open('a'), await cluster.open('b')]
   await here.channel(1)
@@ -416,12 +416,12 @@ test('a publish to a queue whose node is down is refused or returned, and counte
   await here.declareQueue(1, 'q', { durable: true })
   await cluster.commit({ kind: 'nodeDown', node: 'a' as never, incarnation: 1 as never })
   there.publish(1, 'q', 'one')
-  expect(cluster.node('b').broker.listChannels()[0]?.dropped).toBe(1)
+  expect(cluster.node('b').broker.listChannels()[0]?.dropped).toBe(0)
   there.send(1, { kind: 'confirm.select', noWait: true })
   there.publish(1, 'q', 'two')
   there.publish(1, 'q', 'three', { mandatory: true })
   expect(await there.kinds()).toEqual(['basic.nack', 'basic.return', 'basic.nack'])
-  expect(cluster.node('b').broker.listChannels()[0]?.dropped).toBe(1)
+  expect(cluster.node('b').directory.dispatcher.waiting.facts()).toMatchObject([{ messages: 1 }])
 })
 
 test.each(['declare', 'get', 'consume', 'purge', 'delete'])(

@@ -1,4 +1,4 @@
-/** Publishes without confirms to the queue of a stalled node. */
+/** Publishes without confirms to the queue of a node that is stalled, stopped or has crashed. */
 import { plainToTable } from '@warren/codec'
 import { describe, expect, test, vi } from 'vitest'
 import { eventsOf, openStalling, passSlowly } from '../../../test-support/stalling-cluster.ts'
@@ -174,6 +174,7 @@ describe('a waiting publish', () => {
     })
 
     await send('nacked')
+    expect(await eventsOf(publisher)).toEqual(['basic.nack'])
     cluster.network.connect('a', 'c')
     await cluster.pass(1000)
 
@@ -196,23 +197,27 @@ describe('a waiting publish', () => {
     const { cluster, send, publisher, stall, resume, contents, waitingBytes } = await open()
     await publisher.declareQueue(1, 'other')
     for (const queue of ['q', 'other']) await publisher.call(1, bindOf(queue, 'amq.fanout', ''))
-    cluster.node('a').broker.memory.setLimit('stalled', 1_000_000)
+    cluster.node('a').broker.memory.setLimit('stalled', 500_000)
+    cluster.node('a').directory.dispatcher.waiting.space.bytesMax = 1_000_000
     await stall('c')
 
-    for (let i = 0; i < 12; i += 1) await send('x'.repeat(100_000), { exchange: 'amq.fanout' })
-    await send('x'.repeat(100_000), { mandatory: true })
+    for (let i = 0; i < 16; i += 1) await send('x'.repeat(100_000), { exchange: 'amq.fanout' })
 
-    expect(waitingBytes()).toBeLessThan(1_000_000)
+    expect(waitingBytes()).toBeLessThan(500_000)
     expect(publisher.transport.isPaused).toBe(false)
-    expect(await eventsOf(publisher)).toEqual(['basic.return'])
+    expect(await eventsOf(publisher)).toEqual([])
     expect(cluster.node('a').logLines.filter((line) => line.includes('dropping publishes'))).toHaveLength(1)
-    expect((await contents('other')).length).toBe(12)
+    expect((await contents('other')).length).toBe(16)
+
+    await send('x'.repeat(100_000), { mandatory: true })
+    expect(await eventsOf(publisher), 'no queue has taken it').toEqual(['basic.return', 'connection.close'])
     await resume('c')
-    expect((await contents()).length).toBe(9)
+    await cluster.pass(1000)
+    expect((await contents()).length, '8 on disk, and 4 in memory').toBe(12)
   })
 
-  test.each([true, false])('is dropped when the node is gone (durable: %s) (WAITING-3)', async (durable) => {
-    const { cluster, send, stall, declare, waitingBytes } = await open({ durable })
+  test('for a transient queue is dropped when the node is gone (WAITING-3)', async () => {
+    const { cluster, send, stall, declare, waitingBytes } = await open({ durable: false })
     await stall('c')
     await send('lost')
     expect(waitingBytes()).toBeGreaterThan(0)
@@ -223,8 +228,8 @@ describe('a waiting publish', () => {
     expect(waitingBytes()).toBe(0)
   })
 
-  test('is dropped after a minute without a lane to a running node (WAITING-3)', async () => {
-    const { cluster, send, waitingBytes } = await open()
+  test('for a transient queue is dropped after a minute without a lane to a running node (WAITING-3)', async () => {
+    const { cluster, send, waitingBytes } = await open({ durable: false })
     cluster.network.break('a', 'c')
     await send('lost')
 
@@ -249,9 +254,17 @@ test('a publish with a confirm is nacked instead of waiting', async () => {
 
 describe('a mandatory publish that waits (WAITING-4)', () => {
   test.each([
-    ['its node is gone', {}, ({ declare }) => declare('nodeDown', 'c')],
-    ['its queue is deleted', { durable: false }, ({ declare }) => declare('nodeDown', 'c')],
-    ['the wait times out (WAIT-2)', {}, ({ cluster }) => passSlowly(cluster, 61_000)],
+    [
+      'its queue is deleted',
+      {},
+      ({ cluster }) => cluster.commit({ kind: 'deleteQueue', vhost: '/', name: 'q', force: true }),
+    ],
+    ['its transient queue is gone with its node', { durable: false }, ({ declare }) => declare('nodeDown', 'c')],
+    [
+      'the wait for a transient queue times out (WAIT-2)',
+      { durable: false },
+      ({ cluster }) => passSlowly(cluster, 61_000),
+    ],
   ])('is returned when %s', async (_, facts, end) => {
     const opened = await open(facts)
     const { cluster, send, publisher, waitingBytes } = opened
@@ -272,8 +285,8 @@ describe('a mandatory publish that waits (WAITING-4)', () => {
     ['gets it later', []],
     ['gets it at once', []],
   ])('and whose second queue %s causes %j', async (second, events) => {
-    const { cluster, send, publisher, client, declare } = await open()
-    await (await client('b')).declareQueue(1, 'other')
+    const { cluster, send, publisher, client, declare } = await open({ durable: false })
+    await (await client('b')).declareQueue(1, 'other', { durable: false })
     for (const queue of ['q', 'other']) await publisher.call(1, bindOf(queue, 'amq.fanout', ''))
     for (const peer of second === 'gets it at once' ? ['c'] : ['b', 'c']) cluster.network.break('a', peer)
     await send('job', { exchange: 'amq.fanout', mandatory: true })
@@ -288,7 +301,7 @@ describe('a mandatory publish that waits (WAITING-4)', () => {
   })
 
   test('is not returned to a later channel with the same number', async () => {
-    const { cluster, send, publisher, stall, declare } = await open()
+    const { cluster, send, publisher, stall, declare } = await open({ durable: false })
     await stall('c')
     await send('job', { mandatory: true })
     await publisher.call(1, { kind: 'channel.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })

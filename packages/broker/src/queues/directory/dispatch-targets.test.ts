@@ -56,7 +56,7 @@ function node(isStopped = false) {
         reportTo: (to, seqNo) => admittedCount > 0 && to.partDone(seqNo),
       }),
     },
-    { isEmpty: true },
+    { isEmpty: true, refusesTracked: () => false },
     { record() {} },
     { charge() {}, chargeForAll() {} },
   )

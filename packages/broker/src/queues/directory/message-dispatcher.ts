@@ -15,7 +15,7 @@ import type { PeerClient } from '../remote/peers/client/peer-client.ts'
 import { type SharedRecord, SLOT_BYTES } from '../remote/peers/unconfirmed-publishes.ts'
 import type { RemoteQueue } from '../remote/remote-queue.ts'
 import { ResendBuffer } from '../remote/resend/resend-buffer.ts'
-import type { WaitingPublishes } from '../remote/resend/waiting-publishes.ts'
+import type { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
 
 /** Every implementation of `QueueOperations`, distinguished by `kind`. */
 export type QueueHandle = LocalHandle | RemoteQueue | Stream
@@ -44,7 +44,7 @@ class SortedTargets {
   clientCount = 0
   resendCount = 0
   hasStream = false
-  /** The targets that get the message once their node is reachable. */
+  /** The targets that get the message once they are available. */
   awaited: QueueHandle[] | undefined = undefined
 
   emptied(): this {
@@ -64,8 +64,8 @@ class SortedTargets {
 
 export class MessageDispatcher {
   readonly transit: TransitMemory
+  readonly waiting: WaitingPublishes
   readonly #publisher: LocalPublisher
-  readonly #waiting: WaitingPublishes
   readonly #refusals: Refusals
   /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
   #spareTargets: SortedTargets | undefined = new SortedTargets()
@@ -85,7 +85,7 @@ export class MessageDispatcher {
   constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals, transit: TransitMemory) {
     this.transit = transit
     this.#refusals = refusals
-    this.#waiting = waiting
+    this.waiting = waiting
     this.#publisher = publisher
   }
 
@@ -106,17 +106,16 @@ export class MessageDispatcher {
 
   /** Whether the message would wait for one of these targets, none of which takes publishes now. */
   wouldWait(targets: readonly QueueHandle[], message: MessageRef): boolean {
-    const waiting = this.#waiting
-    return (
-      message.mayWait && targets.some(({ record }) => waiting.mayReturn(record) && waiting.hasCapacity(record, message))
-    )
+    const { waiting } = this
+    const awaited = message.mayWait ? targets.find(({ record }) => waiting.mayReturn(record)) : undefined
+    return awaited !== undefined && waiting.hasCapacity(awaited.record.vhost, message)
   }
 
   /** Whether none of the targets would get a message that `mayWait` at once. */
   reachesNoneNow(targets: readonly QueueHandle[]): boolean {
     for (let i = 0; i < targets.length; i += 1) {
       const target = targets[i] as QueueHandle // i < targets.length.
-      if (target.takesPublishes && (this.#waiting.isEmpty || !this.#waiting.has(target.record.uid))) return false
+      if (target.takesPublishes && (this.waiting.isEmpty || !this.waiting.has(target.record.uid))) return false
     }
     return true
   }
@@ -157,9 +156,6 @@ export class MessageDispatcher {
     if (targetCount > TARGETS_MAX) return this.#publishInPieces(targets.slice(0, targetCount), message, tracker, seqNo)
     if (!message.isPersistent && isAnyAlwaysDurable(targets, targetCount)) message.persist()
 
-    // WAITING-1: no message overtakes the earlier ones that wait for an unreachable node.
-    if (!message.mayWait && !this.#waiting.isEmpty) this.#waiting.flush(targets.slice(0, targetCount))
-
     // Nothing is written until every local queue has answered. Asking one can cause another publish, which would
     // overwrite the collected peers and buffers, so those are collected afterwards.
     const sorted = this.#spareTargets?.emptied() ?? new SortedTargets()
@@ -175,7 +171,7 @@ export class MessageDispatcher {
     // As in `deferPart`. Without a tracker the message only waits.
     if (awaited !== undefined && tracker !== undefined && tracker.deferred === undefined)
       local.addRefusal({ cause: 'leaderUnreachable', queue: awaited[0]?.record })
-    const backlogGate = awaited === undefined ? undefined : this.#waiting.add(awaited, message, tracker?.deferred)
+    const backlogGate = awaited === undefined ? undefined : this.waiting.add(awaited, message, tracker?.deferred)
     const { failure, memoryGate, wakeGate } = local
     const publisher = this.#publisher
     const parts = publisher.publishTo(local, message)
@@ -260,8 +256,8 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind !== 'local') hasOthers = true
+      else if (message.mayWait && this.#mustWait(target, isConfirmed)) sorted.addAwaited(target)
       else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
-      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
       else target.admitTo(sorted.local, message, isConfirmed)
     }
     return hasOthers
@@ -278,8 +274,8 @@ export class MessageDispatcher {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
       if (target.kind === 'local') continue
-      if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
-      else if (this.#isBehindOthers(target, message)) sorted.addAwaited(target)
+      if (message.mayWait && this.#mustWait(target, isConfirmed)) sorted.addAwaited(target)
+      else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
       else this.#collect(sorted, target, message)
     }
   }
@@ -293,7 +289,7 @@ export class MessageDispatcher {
     }
 
     if (target.kind === 'stream' || resendBuffer !== undefined || target.isDown) {
-      if (message.mayWait && this.#waiting.mayReturn(target.record)) sorted.addAwaited(target)
+      if (message.mayWait && this.waiting.mayReturn(target.record)) sorted.addAwaited(target)
       else this.#refuse(sorted, target, target.kind === 'stream' ? target.refusalCause : 'leaderUnreachable')
       return
     }
@@ -307,9 +303,10 @@ export class MessageDispatcher {
     return this.refusesConfirms && isConfirmed && message.isPersistent && target.record.durable
   }
 
-  /** Whether earlier publishes wait for this queue. A later one must not overtake them. */
-  #isBehindOthers(target: QueueHandle, message: MessageRef): boolean {
-    return message.mayWait && !this.#waiting.isEmpty && this.#waiting.has(target.record.uid)
+  /** Hot. For a message that `mayWait`. It must neither overtake waiting ones, nor be refused for having a tracker. */
+  #mustWait({ record }: QueueHandle, isTracked: boolean): boolean {
+    const { waiting } = this
+    return (!waiting.isEmpty && waiting.has(record.uid)) || (isTracked && waiting.refusesTracked(record))
   }
 
   #refuse(sorted: SortedTargets, { record }: QueueHandle, cause: Cause): void {

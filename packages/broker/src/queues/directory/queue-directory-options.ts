@@ -9,6 +9,7 @@ import type { Turn } from '../../turn.ts'
 import type { TransactionAdmission } from '../leader/admission.ts'
 import type { WatchEndings } from '../leader/pump/machine-host.ts'
 import type { CommitService } from '../remote/peers/server/peer-server.ts'
+import type { WaitingFolder } from '../remote/waiting/waiting-folder.ts'
 import type { StreamPlugin, StreamPluginHost } from './stream-plugin.ts'
 
 export interface QueueDirectoryOptions {
@@ -24,6 +25,8 @@ export interface QueueDirectoryOptions {
   readonly messageLog: MessageLog
   /** The messages that `MessageLog.open` recovered. */
   readonly recovered: RecoveredQueues
+  /** If absent, publishes wait for their queues only in memory. */
+  readonly waitingFolder?: WaitingFolder | undefined
   readonly turn: Turn
   readonly clock: Clock
   readonly timers: Timers

@@ -40,7 +40,7 @@ import type { ReplicaTable } from '../mirror/replica-table.ts'
 import type { PeerLatenessFacts } from '../mirror/slow-peers/peer-lateness.ts'
 import type { Note } from '../records/notes/note-kinds.ts'
 import { receivedAtSiteChange } from '../records/notes/standby-notes.ts'
-import { awaitLanes } from '../remote/peers/lane-barrier.ts'
+import { awaitLanes, BARRIER_MS_MAX } from '../remote/peers/lane-barrier.ts'
 import type { PeerConnections } from '../remote/peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
@@ -365,6 +365,18 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   isNotAppliedYet(uid: QueueUid): boolean {
     return this.#metadata.current.mayBeDeclaredLater(uid)
+  }
+
+  /**
+   * Precedes `close`. Sends no further waiting publish, and calls `done` when the other nodes have those that were sent.
+   * That is during the call, unless some were sent just before.
+   */
+  pauseWaiting(done: () => void): void {
+    const { waiting } = this.dispatcher
+    waiting.pause()
+    const isSending = this.#parts.local.clock.nowMs() - waiting.sentAtMs < BARRIER_MS_MAX
+    const nodes = isSending ? Array.from(this.links.all(), ({ lane }) => lane.peer) : []
+    this.awaitLanes(nodes, nodes.length === 0 ? done : () => this.timers.soon(done))
   }
 
   /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */

@@ -34,11 +34,12 @@ import type { CommitService, ServedQueues } from '../remote/peers/server/peer-se
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
-import { WaitingPublishes } from '../remote/resend/waiting-publishes.ts'
+import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
 import { QueueStandby } from '../standby/queue-standby.ts'
 import { DeliveryClaims } from './delivery-claims.ts'
 import { GroupHolders } from './group-holders.ts'
 import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
+import { publishUnrouted } from './publish-unrouted.ts'
 import type { QueueDirectoryOptions } from './queue-directory-options.ts'
 import { DamageHandler } from './roles/damage-handler.ts'
 import { MirrorRegistry } from './roles/mirror-registry.ts'
@@ -179,6 +180,7 @@ export class QueueParts {
   /** The parts refer to each other through these functions, which none of them calls during construction. */
   #lookups() {
     return {
+      waiting: this.#waiting,
       handleOf: (queue: QueueRecord) => this.#directory.get(queue),
       openLane: (node: NodeId) => this.links.openLane(node),
       isConnected: (node: NodeId) => this.links.openLane(node) !== undefined,
@@ -218,7 +220,7 @@ export class QueueParts {
     this.#messageLog.onDurable = (upTo) => {
       this.publisher.durable(upTo)
       this.mirrors.durable(upTo)
-      this.links.logBacklog.synced()
+      this.links.logSynced()
       this.standby.replicas.answerMarks()
       this.#turn.hurry()
     }
@@ -235,6 +237,7 @@ export class QueueParts {
     this.roles.reconcile()
     this.#messageLog.damage.reportAll()
     this.streams.reconcile()
+    this.#waiting.open()
 
     this.#unsubscribe.push(
       this.#metadata.onEvents(
@@ -278,7 +281,7 @@ export class QueueParts {
     this.dormant.stop()
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#waiting.close()
+    this.#waiting.pause()
     this.resendBuffers.close()
     this.streams.close()
     this.links.close()
@@ -312,12 +315,16 @@ export class QueueParts {
   }
 
   #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {
+    const handleOf = (queue: QueueRecord): QueueHandle => this.#directory.get(queue)
     return new WaitingPublishes({
       ...settings,
       log: settings.log.scope('queue'),
-      handleOf: (queue) => this.#directory.get(queue),
-      publish: (queue, message, tracker) =>
-        this.dispatcher.publish([this.#directory.get(queue)], 1, message, tracker, 0),
+      handleOf,
+      refusesConfirms: () => this.dispatcher.refusesConfirms,
+      publish: (vhost, queue, message, tracker) =>
+        queue === undefined
+          ? publishUnrouted({ ...settings, dispatcher: this.dispatcher, handleOf }, vhost, message, tracker)
+          : this.dispatcher.publish([handleOf(queue)], 1, message, tracker, 0),
     })
   }
 

@@ -19,6 +19,7 @@ export interface StreamPluginHost {
   readonly metadata: MetadataAccess
   readonly leadership: OwnLeadership
   readonly dispatcher: Pick<MessageDispatcher, 'refusesConfirms' | 'confirmRefusalCause'>
+  readonly waiting: Pick<MessageDispatcher['waiting'], 'keep'>
   readonly refusals: Refusals
   readonly lengthLimits: LengthLimiter
   readonly account: Account

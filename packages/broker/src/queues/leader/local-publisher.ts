@@ -60,6 +60,8 @@ export class AdmittedTargets {
   memoryGate: FlowGate | undefined = undefined
   /** VISIT-4. Defined if a queue has woken while many of its vhost wait for their mirrors. */
   wakeGate: FlowGate | undefined = undefined
+  /** An earlier run of this node may have delivered the message, and then lost it (REPLAY-5). `emptied` keeps it. */
+  mayBeDelivered = false
   #hasId: boolean | undefined = undefined
 
   constructor({ canBlock = false } = {}) {
@@ -174,9 +176,10 @@ export class LocalPublisher {
 
   /** Hot. Enqueues the message in the queues that take it. The parts that it returns include those of the duplicates. */
   publishTo(targets: AdmittedTargets, message: MessageRef): LocalParts {
+    const flags = targets.mayBeDelivered ? markAsRedelivered(targets) : 0
     const dormant = targets.dormant.length === 0 ? NO_DORMANT : targets.takeDormant()
     const { admitted, admittedCount, duplicates, duplicateCount } = targets
-    const parts = this.publish(admitted, admittedCount, message, undefined, 0, 0, dormant)
+    const parts = this.publish(admitted, admittedCount, message, undefined, 0, flags, dormant)
     if (duplicateCount === 0) return parts
 
     this.#join(duplicates, duplicateCount, message.isPersistent)
@@ -550,6 +553,14 @@ export class LocalPublisher {
     this.#lastBlocked.set(mirror, queue)
     this.#fullMirror = gate
   }
+}
+
+/** Wakes the dormant targets, which cannot mark a message. Returns the flags for the message. */
+function markAsRedelivered(targets: AdmittedTargets): number {
+  for (const handle of targets.dormant) handle.awake()
+  targets.takeDormant()
+  for (const { queue } of targets.admitted.slice(0, targets.admittedCount)) markNextRedelivered(queue)
+  return MESSAGE_REDELIVERED
 }
 
 /** The log's record of the message begins at `start` in `source`. */

@@ -56,7 +56,8 @@ class QueueWaitProbe {
   readonly #cause: WaitCause
   readonly #events: SecondEvents
   readonly #received: string[] = []
-  readonly #returned = new Set<string>()
+  /** An instance whose subscription has ended with the queue's node may still be reconnecting when it leaves. */
+  #hasPublishedLast = false
 
   constructor(site: WaitSite, cause: WaitCause, events: SecondEvents) {
     this.#site = site
@@ -72,7 +73,7 @@ class QueueWaitProbe {
     cluster.choices.choose(vhost.name, 'invalidRequest')
     await this.#fillQueue()
     const isConsuming = cause.holdsPublishes && (cause.isOutage || world.chance(0.3))
-    const publisher = vhost.connect(home, { returned: (body) => this.#returned.add(body) })
+    const publisher = vhost.connect(home, {})
     const instance = vhost.connect(home, { setUp: (client) => isConsuming && subscribe(client, 1) })
     await vhost.expect('the clients are connected', () => publisher.isReady && instance.isReady)
     if (events.limitReached) await this.#limitConnections(2)
@@ -119,7 +120,8 @@ class QueueWaitProbe {
   /** The instance publishes, closes, and exits without waiting for the response. */
   async #leave(instance: RecoveringClient): Promise<void> {
     const { world, cluster } = this.#site.vhost
-    if (this.#cause.holdsPublishes) for (const body of LAST) instance.publish(QUEUE, body, true)
+    this.#hasPublishedLast = this.#cause.holdsPublishes && instance.isReady
+    if (this.#hasPublishedLast) for (const body of LAST) instance.publish(QUEUE, body, true)
     instance.close()
     await cluster.pass(world.between(EVENT_GAP_MS_MAX / 2, EVENT_GAP_MS_MAX))
     instance.stop()
@@ -166,13 +168,11 @@ class QueueWaitProbe {
   #problems(): readonly string[] {
     const { holdsPublishes } = this.#cause
     const received = this.#received
-    // clustering.md: a message without a confirm is lost with its queue's node, and a closed channel gets no return.
-    const isLastOwed = holdsPublishes && !this.#events.nodeRestarts && this.#returned.size === 0
     return [
       ...deliveryProblems([HELD], received, () => true),
       ...deliveryProblems(BACKLOG, received, () => true),
-      ...deliveryProblems(WAITING, received, (body) => holdsPublishes && !this.#returned.has(body)),
-      ...deliveryProblems(LAST, received, () => isLastOwed),
+      ...deliveryProblems(WAITING, received, () => holdsPublishes),
+      ...deliveryProblems(LAST, received, () => this.#hasPublishedLast),
     ].map((problem) => `${problem} (${this.#site.vhost.name})`)
   }
 }

@@ -3,7 +3,7 @@
  * ends it. The rules are the same for every wait and every event.
  *
  * SIM-WAIT-1 A client that has left holds nothing: within three seconds its successor connects and subscribes exclusively.
- * SIM-WAIT-2 A consumer with credit gets every message that has waited, unless the message was returned to its publisher.
+ * SIM-WAIT-2 A consumer with credit gets every message that has waited.
  * SIM-WAIT-3 It gets each message once, and none after a later one of the same publisher.
  */
 

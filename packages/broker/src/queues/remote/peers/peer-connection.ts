@@ -2,7 +2,7 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU64 } from '@warren/codec'
-import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
+import type { Clock, Lineage, Log, MessageRef, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
@@ -26,7 +26,8 @@ import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { LaneClock } from './lane-clock.ts'
 import type { LogBacklog } from './log-backlog.ts'
-import { ReplayReceiver, ReplaySender } from './publish-replay.ts'
+import { ReplaySender } from './publish-replay.ts'
+import { type ReceiverOptions, ReplayReceiver } from './replay-receiver.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 import type { SlabPool } from './unconfirmed-publishes.ts'
@@ -38,6 +39,8 @@ export interface PeerConnectionOptions {
   readonly peer: NodeId
   readonly lanes: DataLanes
   readonly buffers: BufferPool
+  readonly messageLog: ReceiverOptions['messageLog']
+  readonly waiting: { keep(uids: readonly QueueUid[], message: MessageRef): boolean }
   readonly metadata: Pick<MetadataAccess, 'current' | 'isStalled'>
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
@@ -263,9 +266,16 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#replayReceiver.report()
   }
 
+  /** The log has synced a block, and may begin the next one at once. */
+  logSynced(): void {
+    this.#replayReceiver.flush()
+  }
+
   /** No further session follows. */
   leave(): void {
     const wasOpen = this.lane.isOpen
+    this.#replayReceiver.report(true)
+    if (wasOpen) this.lane.flush()
     this.lane.leave()
     this.#replaySender.drop(wasOpen)
   }
@@ -295,9 +305,12 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   #takeNumbered(buffer: Buffer, start: number, end: number): boolean {
     const receiver = this.#replayReceiver
     if (receiver.mustPark) return false
-    if (receiver.isRepeated) this.#server?.answerRepeated(buffer, start, receiver.wasAccepted)
+    if (!receiver.admit(buffer, start)) this.#server?.answerRepeated(buffer, start, receiver.wasAccepted)
     else {
+      const { peerTargets } = this.#options.publisher
+      peerTargets.mayBeDelivered = receiver.isFromBeforeRestart
       const outcome = this.#server?.publish(buffer, start, end)
+      peerTargets.mayBeDelivered = false
       if (outcome === 'parked') return false
       if (outcome === 'refused') receiver.refused()
     }

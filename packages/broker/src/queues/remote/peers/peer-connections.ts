@@ -47,6 +47,11 @@ export class PeerConnections implements DataLaneListener {
     return this.#peers.values()
   }
 
+  logSynced(): void {
+    this.logBacklog.synced()
+    for (const connection of this.#peers.values()) connection.logSynced()
+  }
+
   queueFellAsleep(uid: QueueUid): void {
     for (const connection of this.#peers.values()) connection.queueFellAsleep(uid)
   }

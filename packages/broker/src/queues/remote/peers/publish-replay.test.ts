@@ -63,7 +63,11 @@ test.each([
     const metadata = { current: { member: () => undefined } }
     const causes = []
     const refusals = { record: ({ cause }) => causes.push(cause) }
-    const sender = new ReplaySender({ lane: { writer, isOpen: true }, metadata, refusals }, slabs, { nowMs: 0 })
+    const sender = new ReplaySender(
+      { lane: { writer, isOpen: true }, metadata, refusals, waiting: { keep: () => false } },
+      slabs,
+      { nowMs: 0 },
+    )
     const message = new MessageRef()
     message.begin(Buffer.alloc(MIB / 2), 0, MIB / 2, true, MIB / 2, 0, NO_TTL)
     sender.publish([1], 1, message, undefined, 0)

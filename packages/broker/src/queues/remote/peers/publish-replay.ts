@@ -1,31 +1,24 @@
 /**
- * Carries the publishes without confirms between this node and one peer across a broken lane. A lane breaks only
+ * Carries the publishes without confirms from this node to one peer across a broken lane or its restart. A lane breaks only
  * seconds after a node has stalled, and loses what was sent meanwhile. So the sender keeps a copy of each such publish
  * until the receiver reports it, and sends the remaining copies again in the next session.
  *
  * Flow, in each session: numbering -> numberedPublish* -> received*.
  *
  * REPLAY-1 The copies are the first publishes of a session, so none is overtaken.
- * REPLAY-2 The receiver skips the numbers that it has had. After a restart it cannot know them, and skips all copies.
- * REPLAY-3 A node that was declared unreachable parks these publishes until it has returned, because its queues are down.
+ * REPLAY-2 The receiver skips the numbers that it has had. After a restart it takes them from its log (`ReplayReceiver`).
+ * REPLAY-3 A node that is starting, or was declared unreachable, parks these publishes until its queues are up.
  * REPLAY-4 If a client may ask for the outcome later (`deferPart`), the copy stays until it is answered. The receiver
  * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
  *
- * The lane's limits and `HELD_BYTES_MAX` bound the copies. They are dropped as in WAITING-3.
+ * The lane's limits and `HELD_BYTES_MAX` bound the copies. They wait as in WAITING-3.
  */
 import type { MetadataAccess } from '@warren/cluster'
-import { readU32, readU64, writeU32, writeU64 } from '@warren/codec'
+import { writeU32, writeU64 } from '@warren/codec'
 import { type Cause, type MessageRef, type NodeId, NumberRing, type QueueUid, type Refusals } from '@warren/kernel'
-import { mayMemberReturn } from '@warren/model'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
-import {
-  KIND_NUMBERED_PUBLISH,
-  KIND_NUMBERING,
-  KIND_RECEIVED,
-  NUMBERING_BYTES,
-  RECEIVED_BYTES,
-} from '../../records/wire/peer-codec.ts'
+import { KIND_NUMBERED_PUBLISH, KIND_NUMBERING, NUMBERING_BYTES } from '../../records/wire/peer-codec.ts'
 import type { PeerLane } from '../../records/wire/peer-lane.ts'
 import { writePublish } from '../../records/wire/write-publish.ts'
 import type { RemotePublishes } from './client/remote-publishes.ts'
@@ -33,14 +26,11 @@ import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
 /** REPLAY-4. An unanswered copy also holds all later ones, for as long as the peer's disk hangs. */
 const HELD_BYTES_MAX = 33_554_432
-/** A report costs a write, so it waits for this much or for the next tick. */
-const REPORT_BYTES = 262_144
-const REPORT_COUNT = 512
 const TICK_MS = 1_000
 /** A peer that works reports within this many ticks. */
 const REPORT_TICKS_MAX = 2
 
-interface ReplayOptions {
+export interface ReplayOptions {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly metadata: Pick<MetadataAccess, 'current'>
@@ -51,6 +41,7 @@ interface ReplayOptions {
 
 interface SenderOptions extends ReplayOptions {
   readonly refusals: Refusals
+  readonly waiting: { keep(uids: readonly QueueUid[], message: MessageRef): boolean }
   /** Returns the sequence under which the peer will answer in this session. */
   readonly track: RemotePublishes['add']
 }
@@ -67,6 +58,8 @@ export class ReplaySender implements ConfirmParts {
   #isNumbering = false
   /** The highest number that the peer has reported in this session. */
   #reported = 0
+  /** As `#reported`, in any session. */
+  #everReported = 0
   #copiedBytes = 0
   /** The ticks for which copies have waited since the peer's last report. */
   #unreportedTicks = 0
@@ -150,21 +143,28 @@ export class ReplaySender implements ConfirmParts {
   /** Sends the copies before any other publish of the session, so that none is overtaken. */
   #resend(copies: UnconfirmedPublishes): void {
     this.#writeNumbering()
-    let at = 0
-    for (let number = copies.oldest; copies.find(number, this.#time.nowMs); number += 1) {
-      const count = this.#targets.at(at)
-      const targets = Array.from({ length: count }, (_, i) => this.#targets.at(at + 1 + i) as QueueUid) // As pushed.
+    for (const [number, targets] of this.#eachCopy()) {
       const sequence = copies.hasTracker(number) ? this.#options.track(this, number) : 0
-      writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, copies.found)
-      at += 1 + count
+      writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, targets.length, copies.found)
     }
     this.#options.scheduleFlush()
+  }
+
+  /** Yields the number and the targets of each copy, while its message is `found`. */
+  *#eachCopy(): Generator<readonly [number, readonly QueueUid[]]> {
+    let at = 0
+    for (let number = this.#copies.oldest; this.#copies.find(number, this.#time.nowMs); number += 1) {
+      const length = this.#targets.at(at)
+      yield [number, Array.from({ length }, (_, i) => this.#targets.at(at + 1 + i) as QueueUid)] // As pushed.
+      at += 1 + length
+    }
   }
 
   /** Releases the copies up to this number, except as in REPLAY-4. */
   received(number: number): void {
     const copies = this.#copies
     this.#reported = number
+    this.#everReported = Math.max(this.#everReported, number)
     this.#unreportedTicks = 0
     while (!copies.isEmpty && copies.oldest <= number) {
       const { oldest } = copies
@@ -181,7 +181,11 @@ export class ReplaySender implements ConfirmParts {
   tick(): void {
     const { lane, metadata } = this.#options
     if (!this.#copies.isEmpty) this.#unreportedTicks += 1
-    if (!lane.isOpen) this.#wait?.count(outageOfMember(metadata.current.member(lane.peer)), TICK_MS)
+    if (lane.isOpen || this.#wait?.hasEnded !== false) return
+
+    const isDurable = (uid: QueueUid): boolean => metadata.current.queueByUid(uid)?.durable === true
+    const isAwaited = this.#eachCopy().some(([, targets]) => targets.some(isDurable))
+    this.#wait.count(isAwaited ? 'absent' : outageOfMember(metadata.current.member(lane.peer)), TICK_MS)
   }
 
   /** The session must be closed. `wasOpen`: the caller has just closed it. */
@@ -193,10 +197,13 @@ export class ReplaySender implements ConfirmParts {
 
   /** The peer may have received some of the copies, but has not reported them. */
   #discard(copies: UnconfirmedPublishes, cause: Cause): void {
-    for (let number = copies.oldest; number < copies.next; number += 1) {
+    const { refusals, waiting } = this.#options
+    for (const [number, targets] of this.#eachCopy()) {
       const tracker = copies.takeTracker(number)
-      if (tracker !== undefined || !this.#hasEndedInOrder)
-        failPart(this.#options.refusals, tracker, copies.takenSeqNo, { cause })
+      const hasArrived = this.#hasEndedInOrder || number <= this.#everReported
+      // This node is stopping if it keeps the copy, so no client is left to ask for the outcome.
+      if (!hasArrived && waiting.keep(targets, copies.found)) continue
+      if (tracker !== undefined || !hasArrived) failPart(refusals, tracker, copies.takenSeqNo, { cause })
     }
     this.received(copies.next - 1)
   }
@@ -210,84 +217,5 @@ export class ReplaySender implements ConfirmParts {
     writeU64(writer.buffer, writer.offset + 8, this.#copies.oldest)
     writeU64(writer.buffer, writer.offset + 16, this.#copies.next)
     writer.end()
-  }
-}
-
-export class ReplayReceiver {
-  readonly #options: ReplayOptions
-  /** The incarnation of the peer to which the numbers belong. */
-  #peerIncarnation: number | undefined = undefined
-  /** The number of the session's next publish. */
-  #next = 1
-  /** Lower numbers are repetitions. */
-  #firstNew = 1
-  /** REPLAY-4. No publish from this number on was refused, or sent to an earlier incarnation of this node. */
-  #firstAccepted = 1
-  #unreportedBytes = 0
-  #unreportedCount = 0
-
-  constructor(options: ReplayOptions) {
-    this.#options = options
-  }
-
-  /** Hot. Whether this node has already had the next publish. */
-  get isRepeated(): boolean {
-    return this.#next < this.#firstNew
-  }
-
-  /** REPLAY-4. For a repetition. */
-  get wasAccepted(): boolean {
-    return this.#next >= this.#firstAccepted
-  }
-
-  /** A queue has refused the session's next publish. */
-  refused(): void {
-    this.#firstAccepted = this.#next + 1
-  }
-
-  /** Hot. A node that was declared unreachable parks publishes until it has returned, because its queues are down. */
-  get mustPark(): boolean {
-    const { metadata, nodeId } = this.#options
-    return mayMemberReturn(metadata.current.member(nodeId))
-  }
-
-  /** Handles a numbering record. */
-  numbering(buffer: Buffer, start: number): void {
-    const peerIncarnation = readU32(buffer, start)
-    const hasRestarted = readU32(buffer, start + 4) !== this.#options.incarnation
-    const firstUnsent = readU64(buffer, start + 16)
-    this.#next = readU64(buffer, start + 8)
-    if (peerIncarnation !== this.#peerIncarnation) this.#firstNew = hasRestarted ? firstUnsent : this.#next
-    // A peer that has forgotten this node, in another lineage, begins its numbers again.
-    else this.#firstNew = Math.min(this.#firstNew, firstUnsent)
-    const isSamePeer = peerIncarnation === this.#peerIncarnation
-    this.#firstAccepted = isSamePeer ? Math.min(this.#firstAccepted, this.#firstNew) : this.#firstNew
-    this.#peerIncarnation = peerIncarnation
-  }
-
-  /** Hot. The session's next publish was handled or skipped. */
-  advance(bytes: number): void {
-    this.#next += 1
-    if (this.#next > this.#firstNew) this.#firstNew = this.#next
-    this.#unreportedBytes += bytes
-    this.#unreportedCount += 1
-    if (this.#unreportedBytes >= REPORT_BYTES || this.#unreportedCount >= REPORT_COUNT) this.report()
-  }
-
-  /** The next session may be with another incarnation, to which a report would not apply. */
-  closed(): void {
-    this.#unreportedBytes = 0
-    this.#unreportedCount = 0
-  }
-
-  report(): void {
-    const { lane, scheduleFlush } = this.#options
-    if (this.#unreportedCount === 0 || !lane.isOpen) return
-    this.#unreportedBytes = 0
-    this.#unreportedCount = 0
-    lane.writer.begin(KIND_RECEIVED, RECEIVED_BYTES)
-    writeU64(lane.writer.buffer, lane.writer.offset, this.#next - 1)
-    lane.writer.end()
-    scheduleFlush()
   }
 }

@@ -22,8 +22,8 @@
  * buffer may be suspended. Its target is then possibly outdated, and is checked before the next publish.
  * RESEND-7 While all buffers together are full, only the vhosts that hold more than a small reserve wait. So queues that
  * do not answer block no other vhost.
- * RESEND-8 A publish that `mayWait` stays while its queue `awaitsReturn`, or has lost its mirrors and its lane, unless
- * the buffers are filling. Its publisher does not wait, and later ones go to `WaitingPublishes`. WAITING-3 ends the wait.
+ * RESEND-8 A publish that `mayWait` stays while its queue is unavailable (WAITING-3), and then takes none of the budget.
+ * Its publisher does not wait, and later ones go to `WaitingPublishes`, which also saves it if this node stops.
  * RESEND-9 The buffers of a fan-out share one copy of its message. Full buffers fail no publish (TRANSIT-1).
  * RESEND-10 The leader stores a copy for each queue, so a fan-out pauses soon after the leader has stopped this node's
  * publishers. The leader's memory then does not grow with the number of queues.
@@ -46,25 +46,16 @@ import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_NEEDS_QUEUE, writeProduce } fro
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
 import { type SharedRecord, UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
+import { eachWaiting, keepWaiting, MAY_WAIT } from './kept-publishes.ts'
 import type { ResendHost, VhostPart } from './resend-host.ts'
+import type { Target } from './resend-target.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100
-/** RESEND-8. A flag of a buffered publish, beyond the byte that is sent. */
-const MAY_WAIT = 0x100
 /** The end of an absence changes no record of a durable queue. */
 const RETURN_CHECK_MS = 1_000
 /** The heap memory of an empty buffer, which lasts as long as the queue. */
 const EMPTY_BUFFER_BYTES = 1_300
-
-/**
- * The current destination: a session with the leader, or the queue itself if this node leads it. An empty buffer does
- * not wake a dormant queue.
- */
-type Target =
-  | { readonly kind: 'peer'; readonly peer: PeerConnection; readonly session: number; readonly epoch: number }
-  | { readonly kind: 'local'; readonly intake: ProducerIntake; readonly epoch: number }
-  | { readonly kind: 'dormant'; readonly epoch: number }
 
 /** Whether publishes to the queue wait for its leader to become reachable, instead of failing. */
 export function isResent(record: QueueRecord): boolean {
@@ -99,6 +90,8 @@ export class ResendBuffer implements GateWaiter {
   #isPumping = false
   /** RESEND-8. It holds the publishes that `mayWait`. */
   #returnWait: Wait<ResendBuffer, NodeWaitEnd> | undefined = undefined
+  /** RESEND-8. The bytes that were returned to the budget for that wait. */
+  #exemptBytes = 0
   /** RESEND-6. The constructor activates the buffer. */
   #isSuspended = true
   /** WINDOW-1. Defined while the queue counts in it. */
@@ -192,7 +185,8 @@ export class ResendBuffer implements GateWaiter {
     const mayWakeQueue = !this.#isKnownOpen && this.#unconfirmed.isEmpty && !this.#isOfCleanSessions
     if (mayWakeQueue) this.#window ??= this.#resendBuffers.windows.enter(this.#record)
 
-    const flags = (tracker === undefined ? 0 : PRODUCE_CONFIRMED) | (message.mayWait ? MAY_WAIT : 0)
+    const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
+    const flags = message.mayWait ? MAY_WAIT : confirmed
     const { nowMs } = this.#resendBuffers.time
     const bytes =
       shared === undefined
@@ -365,6 +359,10 @@ export class ResendBuffer implements GateWaiter {
 
   /** The application stops. */
   close(): void {
+    const { waiting, time } = this.#resendBuffers
+    const first = this.#target === undefined ? this.#unconfirmed.oldest : this.#cursor
+    for (const [sequence, message] of eachWaiting(this.#unconfirmed, first, time.nowMs))
+      if (waiting.keep([this.uid], message)) this.#settle(sequence, sequence + 1, undefined)
     this.#close('maintenance')
   }
 
@@ -381,9 +379,8 @@ export class ResendBuffer implements GateWaiter {
 
   /** Whether publishes without a confirm stay in the buffer while their queue is unavailable. */
   get #keepsWaitingPublishes(): boolean {
-    const hasCapacity = this.#returnWait?.hasEnded === false || !this.#resendBuffers.isFilling
-    if (this.#unconfirmed.isEmpty || !hasCapacity) return false
-    return this.#record.state === 'down' || !isResent(this.#record)
+    const { durable, state } = this.#record
+    return !this.#unconfirmed.isEmpty && (durable || state === 'down' || !isResent(this.#record))
   }
 
   #giveUpPublishes(): void {
@@ -401,12 +398,11 @@ export class ResendBuffer implements GateWaiter {
     if (wait.hasEnded) return
 
     const unconfirmed = this.#unconfirmed
-    for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
-      if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0)
-        this.#settle(sequence, sequence + 1, this.#failure('leaderUnreachable'))
-      else unconfirmed.deferTracker(sequence)
-    }
+    const failure = this.#failure('leaderUnreachable')
+    const bytes = keepWaiting(unconfirmed, (sequence) => this.#settle(sequence, sequence + 1, failure))
     this.#cursor = unconfirmed.next // No publish counts as unsent until `retarget` starts again with the oldest.
+    this.#exemptBytes = Math.max(0, Math.min(bytes, this.#vhostPart.bytes)) // A shared record was counted only once.
+    this.#resendBuffers.release(this.#vhostPart, this.#exemptBytes)
     this.#settle(0, 0, undefined) // Opens the gates.
     if (unconfirmed.isEmpty) return
     this.#exitCheck = this.#resendBuffers.timers.after(RETURN_CHECK_MS, () => this.retarget())
@@ -557,10 +553,13 @@ export class ResendBuffer implements GateWaiter {
     const fields = { uid: this.uid, leader: this.leader }
     if (isGone) log.warn('node unreachable without a metadata quorum: its clean MQTT sessions miss messages', fields)
     else log.warn('queue has no leader: rejecting pending publishes', fields)
-    this.#settleAll(isGone ? undefined : 'leaderUnreachable')
+    if (this.#keepsWaitingPublishes) this.#awaitReturn()
+    else this.#giveUpPublishes()
   }
 
   #stopWaiting(): void {
+    if (this.#exemptBytes > 0) this.#resendBuffers.reserve(this.#vhostPart, this.#exemptBytes)
+    this.#exemptBytes = 0
     this.#leaderless?.cancel()
     this.#leaderless = undefined
     this.#exitCheck?.cancel()

@@ -30,6 +30,7 @@ interface ResendBuffersOptions {
   readonly publisher: LocalPublisher
   readonly account: Account
   readonly buffers: BufferPool
+  readonly waiting: ResendHost<ResendBuffer>['waiting']
   readonly turn: Pick<Turn, 'sliceMessages'>
   readonly timers: Timers
   readonly log: Log
@@ -50,6 +51,7 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
   readonly refusals: Refusals
   readonly metadata: ResendBuffersOptions['metadata']
   readonly account: Account
+  readonly waiting: ResendBuffersOptions['waiting']
   readonly slabs: SlabPool
   readonly windows = new WakeWindows()
   readonly #options: ResendBuffersOptions
@@ -71,6 +73,7 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
     this.#options = options
     this.slabs = new SlabPool(options.buffers)
     this.account = options.account
+    this.waiting = options.waiting
     this.nodeId = options.nodeId
     this.incarnation = options.incarnation
     this.publisher = options.publisher

@@ -6,6 +6,7 @@ import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import type { SlabPool } from '../peers/unconfirmed-publishes.ts'
+import type { WaitingPublishes } from '../waiting/waiting-publishes.ts'
 import type { WakeWindows } from './wake-windows.ts'
 
 /** One vhost's part of all buffers. */
@@ -26,6 +27,7 @@ export interface ResendHost<Member> {
   readonly refusals: Refusals
   readonly metadata: Pick<MetadataAccess, 'current' | 'servesAlone' | 'hasExited'>
   readonly account: Account
+  readonly waiting: Pick<WaitingPublishes, 'keep'>
   readonly slabs: SlabPool
   readonly windows: WakeWindows
   readonly isFilling: boolean

@@ -1,0 +1,32 @@
+/** RESEND-8. The publishes of a resend buffer that stay while their queue is unavailable. */
+import type { MessageRef } from '@warren/kernel'
+import type { UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
+
+/** A flag of a buffered publish, beyond the byte that is sent. */
+export const MAY_WAIT = 0x100
+
+/** Defers the trackers of the publishes that may wait, and returns their size. `reject` must settle each of the others. */
+export function keepWaiting(unconfirmed: UnconfirmedPublishes, reject: (sequence: number) => void): number {
+  let bytes = 0
+  for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
+    if ((unconfirmed.flagsOf(sequence) & MAY_WAIT) === 0) {
+      reject(sequence)
+      continue
+    }
+    unconfirmed.deferTracker(sequence)
+    if (!unconfirmed.isPagedOut(sequence) && unconfirmed.find(sequence, 0)) bytes += unconfirmed.found.recordBytes
+  }
+  return bytes
+}
+
+/** The publishes from the sequence `first` on that may wait. Each message is valid until the next one is asked for. */
+export function* eachWaiting(
+  unconfirmed: UnconfirmedPublishes,
+  first: number,
+  nowMs: number,
+): Iterable<readonly [sequence: number, message: MessageRef]> {
+  for (let sequence = first; sequence < unconfirmed.next; sequence += 1) {
+    const isWaiting = (unconfirmed.flagsOf(sequence) & MAY_WAIT) !== 0 && !unconfirmed.isPagedOut(sequence)
+    if (isWaiting && unconfirmed.find(sequence, nowMs)) yield [sequence, unconfirmed.found]
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * The format of a file with waiting publishes of one vhost. Numbers are big-endian.
+ *
+ *   header    u32 'WPUB' | u16 version 1 | u16 0 | u32 summary bytes | u32 crc32 of the summary | u32 crc32 of the entries
+ *   summary   JSON: `FileSummary`
+ *   entry ... u32 record bytes | u8 flags (bit 0: a stream's chunk) | u64 wall time | u32 count | count x u64 uid | record
+ */
+import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '@warren/codec'
+import type { QueueUid, VhostName } from '@warren/kernel'
+import type { Crc32 } from '@warren/storage'
+
+const MAGIC = 0x57505542
+const VERSION = 1
+export const FILE_HEADER_BYTES = 20
+export const ENTRY_HEADER_BYTES = 17
+export const TARGET_BYTES = 8
+const FLAG_CHUNK = 1
+
+export interface FileEntry {
+  /** A message's head and content, or a batch of messages that were already converted for their stream. */
+  readonly record: Buffer
+  readonly isChunk: boolean
+  /** When the message began to wait. */
+  readonly wallMs: number
+  readonly targets: readonly QueueUid[]
+}
+
+/** All that a starting node reads of a file. */
+export interface FileSummary {
+  readonly vhost: VhostName
+  readonly queues: readonly (readonly [uid: QueueUid, messages: number, recordBytes: number, oldestWallMs: number])[]
+}
+
+export function encodeFile(vhost: VhostName, entries: readonly FileEntry[], crc32: Crc32): Buffer {
+  const queues = new Map<QueueUid, [QueueUid, number, number, number]>()
+  let entriesBytes = 0
+  for (const { record, wallMs, targets } of entries) {
+    entriesBytes += ENTRY_HEADER_BYTES + targets.length * TARGET_BYTES + record.length
+    for (const uid of targets) {
+      const totals = queues.getOrInsertComputed(uid, () => [uid, 0, 0, wallMs])
+      totals[1] += 1
+      totals[2] += record.length
+    }
+  }
+
+  const summary = Buffer.from(JSON.stringify({ vhost, queues: [...queues.values()] } satisfies FileSummary))
+  const entriesAt = FILE_HEADER_BYTES + summary.length
+  const file = Buffer.allocUnsafeSlow(entriesAt + entriesBytes)
+  summary.copy(file, FILE_HEADER_BYTES)
+  let at = entriesAt
+  for (const { record, isChunk, wallMs, targets } of entries) {
+    writeU32(file, at, record.length)
+    file[at + 4] = isChunk ? FLAG_CHUNK : 0
+    writeU64(file, at + 5, Math.max(0, Math.round(wallMs)))
+    writeU32(file, at + 13, targets.length)
+    at += ENTRY_HEADER_BYTES
+    for (const uid of targets) {
+      writeU64(file, at, uid)
+      at += TARGET_BYTES
+    }
+    at += record.copy(file, at)
+  }
+
+  writeU32(file, 0, MAGIC)
+  writeU16(file, 4, VERSION)
+  writeU16(file, 6, 0)
+  writeU32(file, 8, summary.length)
+  writeU32(file, 12, crc32(summary))
+  writeU32(file, 16, crc32(file.subarray(entriesAt)))
+  return file
+}
+
+/** Where the entries begin, or undefined if `file` does not begin with a header of this version. */
+export function entriesOffset(file: Buffer): number | undefined {
+  const isKnown = file.length >= FILE_HEADER_BYTES && readU32(file, 0) === MAGIC && readU16(file, 4) === VERSION
+  return isKnown ? FILE_HEADER_BYTES + readU32(file, 8) : undefined
+}
+
+/** `file` may end where the entries begin. Undefined if the summary is damaged. */
+export function decodeSummary(file: Buffer, crc32: Crc32): FileSummary | undefined {
+  const entriesAt = entriesOffset(file)
+  if (entriesAt === undefined) return undefined
+  const summary = file.subarray(FILE_HEADER_BYTES, entriesAt)
+  const isIntact = summary.length > 0 && crc32(summary) === readU32(file, 12)
+  return isIntact ? (JSON.parse(summary.toString()) as FileSummary) : undefined // `encodeFile` has written it.
+}
+
+/** The records are views of `file`. Undefined if the entries are damaged. */
+export function decodeEntries(file: Buffer, crc32: Crc32): FileEntry[] | undefined {
+  let at = entriesOffset(file)
+  if (at === undefined || crc32(file.subarray(at)) !== readU32(file, 16)) return undefined
+
+  const entries: FileEntry[] = []
+  while (at < file.length) {
+    const targetsAt: number = at + ENTRY_HEADER_BYTES
+    const length = readU32(file, at + 13)
+    const targets = Array.from({ length }, (_, i) => readU64(file, targetsAt + i * TARGET_BYTES) as QueueUid)
+    const recordAt = targetsAt + length * TARGET_BYTES
+    const record = file.subarray(recordAt, recordAt + readU32(file, at))
+    entries.push({ record, isChunk: file[at + 4] === FLAG_CHUNK, wallMs: readU64(file, at + 5), targets })
+    at = recordAt + record.length
+  }
+  return entries
+}
