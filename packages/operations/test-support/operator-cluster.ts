@@ -284,6 +284,7 @@ export class OperatorCluster {
         alarmsSinceMs: {},
         vhostAlarms: [],
         memoryUses: [],
+        listeners: [],
         clockAheadMs: 0,
         differingSettings: [],
         targetClusterSize: 1,

@@ -121,6 +121,17 @@ test.each(REFUSED_CLIENTS)('a client that %s is turned away, and a line says why
   expect(refusals().at(-1)).toMatch(line)
 })
 
+test('the client of a refused certificate gets the reason as a TLS alert', async () => {
+  const options = { ...shown(foreign, 'client'), ca: readFileSync(authority.file('ca')) }
+  await expect(connectAmqp(`amqps://localhost:${ports.amqps}`, options)).rejects.toThrow('alert unknown ca')
+})
+
+test('ctl names the certificate that expires first', async () => {
+  expect(await cluster.node(1).mustCtl('certificates')).toMatch(/protocol: amqp\/ssl, expires on \S+ \(CN=.+\)/)
+  const check = cluster.node(1).mustCtl('check_certificate_expiration', '--within', '1', '--unit', 'years')
+  await expect(check).rejects.toThrow(`port: ${ports.https}: CN=`)
+})
+
 test('failed handshakes are listed with their causes', async () => {
   const listed = await cluster.node(1).mustCtl('-s', 'list_refusals', 'cause', 'detail')
   expect(listed).toMatch(/^authenticationFailed\t.*sent no certificate/m)

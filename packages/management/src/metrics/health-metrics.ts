@@ -66,7 +66,7 @@ export function* healthLines(
       'Age of the oldest message that a consumer should have taken',
       only(oldestWaitMs / 1000),
     ],
-    ['certificate_expiry_timestamp_seconds', "Expiry of a listener's certificate", expiries],
+    ['certificate_expiry_timestamp_seconds', "First expiry in a listener's certificate chains", expiries],
     // These three have the names and labels of RabbitMQ's plugins.
     ['shovel_dynamic', 'Dynamic shovels on this node', shovelCounts(false)],
     ['shovel_static', 'Static shovels on this node', shovelCounts(true)],

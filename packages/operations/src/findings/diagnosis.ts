@@ -27,6 +27,7 @@ import {
 } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
+  certificateFindings,
   clockFindings,
   domainFindings,
   duplicateFindings,
@@ -378,6 +379,7 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ...ofAlarms,
     ...snapshots.flatMap(stallFindings),
     ...duplicateFindings(snapshots),
+    ...snapshots.flatMap(certificateFindings),
     ...snapshots.flatMap(clockFindings),
     ...settingFindings(place.node.snapshot()),
     ...ofDomains,

@@ -54,6 +54,7 @@ export const NODE_FINDINGS = {
   stuck: 'error',
   node_stalled: 'warning',
   duplicate_node: 'warning',
+  certificate_expiring: 'warning',
   clock_skew: 'warning',
   future_timestamps: 'warning',
   kept_messages: 'warning',

@@ -11,6 +11,7 @@ import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
+  certificateFindings,
   clockFindings,
   domainFindings,
   duplicateFindings,
@@ -76,7 +77,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
   tally.add(stallFindings(snapshot))
   tally.add(duplicateFindings([snapshot]))
   tally.add(snapshot.alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))
-  tally.add([...clockFindings(snapshot), ...settingFindings(snapshot)])
+  tally.add([...certificateFindings(snapshot), ...clockFindings(snapshot), ...settingFindings(snapshot)])
   let oldestWaitMs = 0
   await eachLedQueue(app, (queue, findings) => {
     tally.add(findings)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { failureDomains } from '../cluster/failure-domains.ts'
 import { healthReport } from './health-report.ts'
-import { domainFindings, memberFindings, serviceFindings } from './local-findings.ts'
+import { certificateFindings, domainFindings, memberFindings, serviceFindings } from './local-findings.ts'
 
 test.each([
   [{ isBlocked: true }, 'blocked', null],
@@ -65,6 +65,20 @@ test.each([
   [-5_001, ['rabbit@a']],
 ])('a clock that is %i ms ahead names the nodes %j', async (clockAheadMs, names) => {
   expect(await namesOf('clock_skew', { snapshot: { clockAheadMs } })).toEqual(names)
+})
+
+test('each certificate that expires within two weeks has one finding, which is an error after the expiry', async () => {
+  const listener = (port, expiringSubject, days) => ({ port, expiringSubject, expiresAtMs: nowMs + days * 86_400_000 })
+  const nowMs = Date.now()
+  const listeners = [{ port: 1 }, listener(2, 'CN=a', 13), listener(3, 'CN=a', 13), listener(4, 'CN=b', -1)]
+
+  expect(certificateFindings({ name: 'rabbit@a', listeners: [...listeners, listener(5, 'CN=c', 15)] })).toMatchObject([
+    { severity: 'warning', facts: { subject: 'CN=a', ports: [2, 3] } },
+    { severity: 'error', facts: { subject: 'CN=b', ports: [4] } },
+  ])
+  expect(await namesOf('certificate_expiring', { snapshot: { listeners: listeners.slice(0, 2) } })).toEqual([
+    'rabbit@a',
+  ])
 })
 
 test('only a stream that is far ahead is named', async () => {

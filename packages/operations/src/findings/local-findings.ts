@@ -7,6 +7,7 @@ import { ITEM_US } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
+import { expiringListeners } from '../cluster/health.ts'
 import { discNodeShortage, unfinishedUpgrade } from '../cluster/weaker-guarantees.ts'
 import { deadLetterTargets } from '../effects/dead-letter-targets.ts'
 import { inSlices } from '../node/activity.ts'
@@ -20,6 +21,8 @@ import { workerFindings } from './worker-findings.ts'
 
 /** Far more than NTP leaves, and than the delay of a heartbeat that still counts. */
 const CLOCK_OFFSET_MS_MAX = 5_000
+/** As in the alert BrokerCertificateExpiring. */
+const CERTIFICATE_NOTICE = { count: 2, unit: 'weeks' } as const
 
 /** Visits the queues in use that this node leads, over several turns. */
 export async function eachLedQueue(
@@ -143,6 +146,24 @@ export function domainFindings(metadata: Metadata, report: FailureDomains): read
     ...critical.map(({ name, examples: _, ...facts }) => findingOf('zone_critical', { kind: 'cluster', name }, facts)),
     ...report.nodes_without_zone.map((name) => findingOf('no_zone', { kind: 'node', name }, {})),
   ]
+}
+
+/** One finding for each certificate, which several listeners usually share. */
+export function certificateFindings(snapshot: NodeSnapshot): readonly Finding[] {
+  const nowMs = Date.now()
+  const expiring = expiringListeners(snapshot, CERTIFICATE_NOTICE, nowMs)
+  const groups = Map.groupBy(expiring, ({ expiresAtMs, expiringSubject }) => `${expiresAtMs} ${expiringSubject}`)
+  return [...groups.values()].flatMap((listeners) =>
+    listeners.slice(0, 1).map(({ expiresAtMs, expiringSubject = null }) => {
+      const facts = {
+        subject: expiringSubject,
+        expires: new Date(expiresAtMs).toISOString(),
+        ports: listeners.map(({ port }) => port),
+      }
+      const finding = findingOf('certificate_expiring', { kind: 'node', name: snapshot.name }, facts)
+      return expiresAtMs < nowMs ? { ...finding, severity: 'error' as const } : finding
+    }),
+  )
 }
 
 export function clockFindings({ name, clockAheadMs }: NodeSnapshot): readonly Finding[] {

@@ -87,8 +87,10 @@ export type ListenerSnapshot = {
   /** `amqp`, `clustering`, `http`. */
   readonly protocol: string
   readonly purpose: string
-  /** The expiry of the listener's certificate, in milliseconds since 1970. */
+  /** The first expiry in the certificate chains that the listener uses, in milliseconds since 1970. */
   readonly expiresAtMs?: number
+  /** The subject of that certificate. A node of 0.7.0 omits it. */
+  readonly expiringSubject?: string
 }
 
 export type SalvageReport = {

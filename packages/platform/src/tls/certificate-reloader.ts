@@ -1,8 +1,10 @@
 /** Holds the certificates of a TLS listener for clients, and reloads them when their files change. */
-import { createSecureContext, type SecureContext } from 'node:tls'
+import { createSecureContext, type DetailedPeerCertificate, type SecureContext } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
+import { type ChainExpiry, firstExpiry } from '@warren/rpc'
 import { CertificateWatch } from './certificate-watch.ts'
+import { ClientAuthorities } from './client-authorities.ts'
 import { filesOf } from './revocation-lists.ts'
 import { readServerCertificate, type ServerCertificate } from './server-certificate.ts'
 
@@ -18,6 +20,7 @@ export class CertificateReloader {
   readonly config: TlsConfig
   readonly hosts: HostCertificates
   readonly #watch: CertificateWatch<ServerCertificate>
+  readonly #clientAuthorities = new ClientAuthorities()
 
   /** Throws an error with one line per problem in the files. */
   constructor(options: ReloaderOptions) {
@@ -35,6 +38,19 @@ export class CertificateReloader {
     })
     if (!opened.ok) throw new Error(opened.error.map((text) => `TLS of the ${purpose}: ${text}`).join('\n'))
     this.#watch = opened.value
+    if (!config.asksCertificate) return
+    this.#clientAuthorities.trust(this.current.authorities)
+    this.onRenewed(({ authorities }) => this.#clientAuthorities.trust(authorities))
+  }
+
+  /** The first expiry in the listener's own chains, and among the CAs of its clients. */
+  get expiry(): ChainExpiry {
+    return firstExpiry(this.current, ...this.hosts.expiries, ...this.#clientAuthorities.expiries)
+  }
+
+  /** `client` has been verified. */
+  noteClientChain(client: DetailedPeerCertificate): void {
+    this.#clientAuthorities.note(client)
   }
 
   get current(): ServerCertificate {
@@ -74,6 +90,10 @@ class HostCertificates {
 
   get size(): number {
     return this.#reloaders.size
+  }
+
+  get expiries(): readonly ChainExpiry[] {
+    return Array.from(this.#reloaders.values(), ({ expiry }) => expiry)
   }
 
   /** As `SNICallback` of a server. */

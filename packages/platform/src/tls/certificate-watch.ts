@@ -5,14 +5,14 @@
  */
 import { statSync } from 'node:fs'
 import { type Log, ok, type Result } from '@warren/kernel'
+import type { ChainExpiry } from '@warren/rpc'
 
 const POLL_MS = 5_000
 const DAY_MS = 86_400_000
 const EXPIRES_SOON_MS = 30 * DAY_MS
 
-interface Certificate {
+interface Certificate extends ChainExpiry {
   readonly subject: string
-  readonly expiresAtMs: number
 }
 
 interface WatchOptions<Loaded> {
@@ -111,11 +111,11 @@ export class CertificateWatch<Loaded extends Certificate> {
   /** Warns at most once a day. */
   #warnOfExpiry(): void {
     const nowMs = Date.now()
-    const { expiresAtMs } = this.#current
+    const { expiresAtMs, expiringSubject } = this.#current
     if (expiresAtMs > nowMs + EXPIRES_SOON_MS || Math.abs(nowMs - this.#warnedAtMs) < DAY_MS) return
     this.#warnedAtMs = nowMs
     const { purpose, log } = this.#options
-    const fields = { port: purpose, expires: new Date(expiresAtMs).toISOString() }
+    const fields = { port: purpose, subject: expiringSubject, expires: new Date(expiresAtMs).toISOString() }
     if (expiresAtMs < nowMs) log.error('certificate has expired', fields)
     else log.warn('certificate expires soon', fields)
   }

@@ -3,19 +3,20 @@ import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'no
 import { createSecureContext, DEFAULT_CIPHERS, type TlsOptions } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
-import { nameLine, readCertificates, readPrivateKey } from '@warren/rpc'
+import { type ChainExpiry, chainOf, nameLine, readCertificates, readPrivateKey } from '@warren/rpc'
 import { readRevocationLists } from './revocation-lists.ts'
 import { systemAuthorities } from './trust.ts'
 
 /** Node's default excludes the DHE suites, which are the only use of configured DH parameters. */
 const CIPHERS_WITH_DHE = DEFAULT_CIPHERS.replace('!kDHE:', '')
 
-export interface ServerCertificate {
+export interface ServerCertificate extends ChainExpiry {
   /** For `tls.createServer`, and for `setSecureContext` after a renewal. */
   readonly options: TlsOptions
   /** `CN=broker.example.org` */
   readonly subject: string
-  readonly expiresAtMs: number
+  /** The certificates of `cacertfile`. */
+  readonly authorities: readonly X509Certificate[]
 }
 
 /** Fails with one message per problem, each naming its file. An expired certificate is accepted: clients decide on that. */
@@ -51,18 +52,19 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       `${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`,
     ])
   }
-  const chain = chainOf(own, [...given.value, ...authorities.value])
-  const expiresAtMs = Date.parse(own.validTo)
-  if (Number.isNaN(expiresAtMs)) return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
+  const { sent, expiry } = chainOf(own, given.value, authorities.value)
+  if (Number.isNaN(expiry.expiresAtMs))
+    return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
   const secureOptions =
     (config.refusesRenegotiation === true ? constants.SSL_OP_NO_RENEGOTIATION : 0) |
     (config.refusesResumption === true ? constants.SSL_OP_NO_TICKET : 0)
   const trustsSystem = config.caCertFile === undefined && config.asksCertificate
   return ok({
     subject: nameLine(own.subject),
-    expiresAtMs,
+    ...expiry,
+    authorities: authorities.value,
     options: {
-      cert: chain.join(''),
+      cert: sent.join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
       ...(config.caCertFile === undefined ? {} : { ca: authorities.value.map(String) }),
       ...(trustsSystem ? { ca: [...systemAuthorities()] } : {}),
@@ -93,21 +95,4 @@ function hasUsableSuite({ ciphers, maxVersion, hosts }: TlsConfig, key: KeyObjec
 
 function ownCertificate(given: readonly X509Certificate[], key: KeyObject): X509Certificate | undefined {
   return given.find((certificate) => certificate.checkPrivateKey(key))
-}
-
-/** The chain from `own` up to, but not including, the root CA, regardless of the order in the files. */
-function chainOf(own: X509Certificate, known: readonly X509Certificate[]): readonly X509Certificate[] {
-  const chain = [own]
-  const rest = new Set(known.filter((certificate) => !isSelfIssued(certificate)))
-  for (let last: X509Certificate | undefined = own; last !== undefined;) {
-    const current: X509Certificate = last
-    rest.delete(current)
-    last = [...rest].find((candidate) => current.checkIssued(candidate) && current.verify(candidate.publicKey))
-    if (last !== undefined) chain.push(last)
-  }
-  return chain
-}
-
-function isSelfIssued(certificate: X509Certificate): boolean {
-  return certificate.checkIssued(certificate)
 }

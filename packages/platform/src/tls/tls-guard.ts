@@ -6,10 +6,10 @@ import type { Socket } from 'node:net'
 import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Cause, Log } from '@warren/kernel'
-import { nameLine } from '@warren/rpc'
 import { RepeatedLines } from '../repeated-lines.ts'
 import type { CertificateReloader } from './certificate-reloader.ts'
-import { intermediateCount } from './trust.ts'
+import { clientRefusal, type VerifyError } from './client-refusal.ts'
+import { sendAlert, trafficSecretOf } from './refusal-alert.ts'
 
 /** For the constructor of the server that `guardTls` is given. */
 export function guardedOptions({ current, config, hosts }: CertificateReloader, handshakeMs: number): TlsOptions {
@@ -50,20 +50,28 @@ export function guardTls(
   server.prependListener('connection', (accepted: Socket) => {
     facts.set(accepted, factsOf(accepted))
   })
+  const { config } = reloader
+  const checked = config.asksCertificate ? checkClients(server, config) : undefined
   server.prependListener('secureConnection', (socket) => {
-    try {
-      const refusal = clientRefusal(socket, reloader.config)
-      if (refusal !== undefined) failed(socket, refusal, 'authenticationFailed')
-    } catch (error) {
-      // Node parses the certificate only now, and any client can send a malformed one.
-      failed(socket, `the client's certificate cannot be read (${String(error)})`, 'authenticationFailed')
-    }
+    if (checked === undefined) return
+    const result = checked.get(socket)
+    const isAccepted = result === null && socket.authorized
+    const reason = isAccepted
+      ? undefined
+      : (result ?? clientRefusal(socket, config, authorizationErrorOf(socket))?.reason)
+    if (reason !== undefined) failed(socket, reason, 'authenticationFailed')
+    else if (socket.authorized) reloader.noteClientChain(socket.getPeerCertificate(true))
   })
   server.on('tlsClientError', (error, socket) => {
+    const refusal = checked?.get(socket)
+    if (typeof refusal === 'string') {
+      failed(socket, refusal, 'authenticationFailed')
+      return
+    }
     const accepted = acceptedSocket(socket)
     const headerBytes = accepted && facts.get(accepted)?.headerBytes
     if (accepted === undefined || accepted.bytesRead !== headerBytes) {
-      failed(socket, brokenHandshakeText(error, socket), causeOfBrokenHandshake(error, socket))
+      failed(socket, brokenHandshakeText(error), causeOfBrokenHandshake(error))
       return
     }
     // The client sent nothing, like a load balancer's health check.
@@ -103,43 +111,48 @@ const FAILURES: readonly (readonly [RegExp, string])[] = [
   [/ECONNRESET|EPIPE/, 'the client aborted the handshake; it may not trust the server certificate or its host name'],
 ]
 
-const CERTIFICATE_FAILURES: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: "the client's certificate has expired",
-  CERT_REVOKED: "the client's certificate has been revoked",
-  UNABLE_TO_GET_CRL: "crl_sources has no revocation list for a CA of the client's certificate",
-  CRL_HAS_EXPIRED: 'the revocation list of a CA has expired: install a current one',
-  CERT_NOT_YET_VALID: "the client's certificate is not valid yet",
-  INVALID_PURPOSE: "the extendedKeyUsage of the client's certificate does not allow clientAuth",
-}
-
 /** Explains why the TLS handshake with a client failed, based on the error codes of OpenSSL and Node. */
-function brokenHandshakeText(error: NodeJS.ErrnoException, socket: TLSSocket): string {
-  const verificationCode: unknown = socket.authorizationError // Node sets an error code, although the declared type is Error.
-  if (typeof verificationCode === 'string') return certificateText(verificationCode)
+function brokenHandshakeText(error: NodeJS.ErrnoException): string {
   const code = error.code ?? error.message
   return `${FAILURES.find(([pattern]) => pattern.test(code))?.[1] ?? 'the handshake failed'} (${code})`
 }
 
-function causeOfBrokenHandshake({ code = '' }: NodeJS.ErrnoException, socket: TLSSocket): Cause {
-  const isCertificateRefused =
-    typeof socket.authorizationError === 'string' || code.includes('DID_NOT_RETURN_A_CERTIFICATE')
-  if (isCertificateRefused) return 'authenticationFailed'
+function causeOfBrokenHandshake({ code = '' }: NodeJS.ErrnoException): Cause {
+  if (code.includes('DID_NOT_RETURN_A_CERTIFICATE')) return 'authenticationFailed'
   return code.includes('HANDSHAKE_TIMEOUT') ? 'handshakeTimeout' : 'protocolError'
 }
 
-/** Checks the client's certificate after the handshake. Returns the reason for rejecting it, if there is one. */
-function clientRefusal(socket: TLSSocket, config: TlsConfig): string | undefined {
-  if (!config.asksCertificate) return undefined
-  const certificate = socket.getPeerX509Certificate()
-  // A resumed session counts as authorized even if its first connection sent no certificate.
-  if (certificate === undefined) return config.needsCertificate ? 'the client sent no certificate' : undefined
-  const subject = nameLine(certificate.subject)
-  if (!socket.authorized) return `${certificateText(String(socket.authorizationError))}: ${subject}`
-  const between = intermediateCount(socket.getPeerCertificate(true))
-  if (between <= config.depth) return undefined
-  return `the client's certificate chain has ${between} intermediate CAs, but depth is ${config.depth}: ${subject}`
+/**
+ * Checks each client's certificate just before Node does, because Node destroys the socket of a refused client without
+ * an alert. Returns the results by socket: the reason of a refusal, or null for an accepted client.
+ */
+function checkClients(server: TlsServer, config: TlsConfig): WeakMap<TLSSocket, string | null> {
+  const results = new WeakMap<TLSSocket, string | null>()
+  const handshakes = new WeakMap<TLSSocket, { secret?: Buffer | undefined }>()
+  const check = (socket: TLSSocket): void => {
+    const refusal = clientRefusal(socket, config, verifyErrorOf(socket))
+    results.set(socket, refusal?.reason ?? null)
+    const tcp = acceptedSocket(socket)
+    if (refusal !== undefined && tcp !== undefined)
+      sendAlert(socket, tcp, refusal.alert, handshakes.get(socket)?.secret)
+    handshakes.set(socket, {}) // The secret is no longer needed.
+  }
+  // No other event of the server names the socket before the end of its handshake, and every handshake has this one.
+  server.on('keylog', (line, socket) => {
+    if (!handshakes.has(socket)) socket.prependOnceListener('secure', () => check(socket))
+    handshakes.set(socket, { secret: handshakes.get(socket)?.secret ?? trafficSecretOf(line) })
+  })
+  return results
 }
 
-function certificateText(code: string): string {
-  return `${CERTIFICATE_FAILURES[code] ?? "the client's certificate was not issued by a CA in cacertfile"} (${code})`
+/** From an internal method of Node, because `authorizationError` is set later and lacks OpenSSL's text. */
+function verifyErrorOf(socket: TLSSocket): VerifyError | undefined {
+  const handle: { verifyError?(): VerifyError | null | undefined } | null = Reflect.get(socket, '_handle')
+  return handle?.verifyError?.() ?? undefined
+}
+
+/** Node's own verdict, which `checkClients` can only explain. */
+function authorizationErrorOf(socket: TLSSocket): VerifyError | undefined {
+  const code = String(socket.authorizationError) // Node sets an error code, although the declared type is Error.
+  return socket.authorized ? undefined : { code, message: 'its verification failed' }
 }

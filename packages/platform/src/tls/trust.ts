@@ -11,10 +11,15 @@ export function systemAuthorities(): readonly string[] {
 
 /** The number of CAs between a peer's certificate and the trusted root: what the `depth` option limits. */
 export function intermediateCount(certificate: DetailedPeerCertificate): number {
+  return Math.max(0, peerChain(certificate).size - 2)
+}
+
+/** The fingerprints from a peer's certificate up to the trusted root. */
+export function peerChain(certificate: DetailedPeerCertificate): ReadonlySet<string> {
   const visited = new Set<string>()
   // A root is its own issuer.
   for (let each = certificate; each !== undefined && !visited.has(each.fingerprint256); each = each.issuerCertificate) {
     visited.add(each.fingerprint256)
   }
-  return Math.max(0, visited.size - 2)
+  return visited
 }

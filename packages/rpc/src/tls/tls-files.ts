@@ -1,5 +1,6 @@
 /** Reads and validates the inter-node TLS files, so that problems are reported before any connection uses them. */
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { chainOf } from './certificate-chain.ts'
 import { certificateProblems, type TlsFiles } from './certificate-check.ts'
 import { readCertificates, readPrivateKey } from './pem-files.ts'
 import { TlsIdentity } from './tls-identity.ts'
@@ -31,8 +32,11 @@ function readIdentity(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, re
   const ownHost = files.checksHost ? use.ownHost : undefined
   const parts = { authorities: authorities.value, chain: chain.value, key: key.value }
   problems.push(...certificateProblems({ ...parts, files, ownHost, nowMs: use.nowMs }))
-  const expiresAtMs = Date.parse(chain.value[0]?.validTo ?? '')
-  if (Number.isNaN(expiresAtMs)) problems.push(`${files.certFile}: the expiry date of the certificate is invalid`)
+  const [own] = chain.value
+  const expiry = own && chainOf(own, chain.value, authorities.value).expiry
+  if (expiry === undefined || Number.isNaN(expiry.expiresAtMs)) {
+    return fail([...problems, `${files.certFile}: the expiry date of the certificate is invalid`])
+  }
   if (problems.length > 0) return fail(problems)
   return ok(
     new TlsIdentity({
@@ -40,7 +44,7 @@ function readIdentity(files: TlsFiles, use: TlsFilesUse): Result<TlsIdentity, re
       chain: chain.value.map(String).join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
       subject: nameLine(chain.value[0]?.subject),
-      expiresAtMs,
+      ...expiry,
       checksHost: files.checksHost,
       ownHost: use.ownHost,
       mode: files.mode ?? 'require',

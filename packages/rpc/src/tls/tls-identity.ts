@@ -30,7 +30,9 @@ interface TlsIdentityParts {
   readonly chain: string
   readonly key: string
   readonly subject: string
+  /** Of the certificate in the chain that expires first. */
   readonly expiresAtMs: number
+  readonly expiringSubject: string
   readonly checksHost: boolean
   /** A node on the loopback address is on this machine, so its certificate may match this host instead. */
   readonly ownHost: string | undefined
@@ -60,6 +62,10 @@ export class TlsIdentity {
 
   get subject(): string {
     return this.#parts.subject
+  }
+
+  get expiringSubject(): string {
+    return this.#parts.expiringSubject
   }
 
   get expiresAtMs(): number {

@@ -136,11 +136,11 @@ async function logIn(socket: Socket) {
 
 test('the listings name each listener by its protocol', async () => {
   const { listeners, amqpPort, port, tlsPort } = await start()
-  const { expiresAtMs } = keeper.current
+  const { expiry } = keeper
   expect(listeners.listeners.map((listener) => listener.snapshot())).toEqual([
     { interface: '127.0.0.1', port: amqpPort, protocol: 'amqp', purpose: 'AMQP 0-9-1' },
     { interface: '127.0.0.1', port, protocol: 'hello', purpose: 'Hello 1.0' },
-    { interface: '127.0.0.1', port: tlsPort, protocol: 'hello/ssl', purpose: 'Hello 1.0 over TLS', expiresAtMs },
+    { interface: '127.0.0.1', port: tlsPort, protocol: 'hello/ssl', purpose: 'Hello 1.0 over TLS', ...expiry },
   ])
 })
 

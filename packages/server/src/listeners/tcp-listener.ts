@@ -148,10 +148,10 @@ export class TcpListener {
     const purpose = webSocket === undefined ? protocol.title : `${protocol.title} over WebSockets`
     if (tls === undefined)
       return { ...place, protocol: webSocket === undefined ? protocol.name : `http/${webSocket.name}`, purpose }
-    const { expiresAtMs } = tls.keeper.current
+    const { expiry } = tls.keeper
     if (webSocket === undefined)
-      return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${purpose} over TLS`, expiresAtMs }
-    return { ...place, protocol: `https/${webSocket.name}`, purpose: `${purpose} with TLS`, expiresAtMs }
+      return { ...place, protocol: `${protocol.name}/ssl`, purpose: `${purpose} over TLS`, ...expiry }
+    return { ...place, protocol: `https/${webSocket.name}`, purpose: `${purpose} with TLS`, ...expiry }
   }
 
   /** Stops accepting. Existing connections stay open. */

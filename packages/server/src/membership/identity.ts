@@ -4,7 +4,7 @@ import type { ControlLanes, DataLanes, LocalMember, Peer, PeerIdentity } from '@
 import { type Config, placementTagsOf, VERSION } from '@warren/config'
 import type { Incarnation, NodeId, NodeName } from '@warren/kernel'
 import type { MemberRole } from '@warren/model'
-import type { PeerEndpoint } from '@warren/rpc'
+import type { ChainExpiry, PeerEndpoint } from '@warren/rpc'
 import type { Identity } from '../lifecycle/identity-file.ts'
 
 export function newIdentity(name: NodeName, role: MemberRole = 'disc', contacts: readonly Peer[] = []): Identity {
@@ -23,8 +23,8 @@ export interface InterNode {
   readonly data: DataLanes
   readonly port: number
   readonly processes: PeerEndpoint['processes']
-  /** The expiry of the certificate, in milliseconds since 1970. Undefined without TLS. */
-  readonly expiresAtMs?: number | undefined
+  /** Undefined without a certificate. */
+  readonly expiry?: ChainExpiry | undefined
   /** The host name under which the other nodes reach this machine. */
   readonly advertisedHost: string
   /** Changes the identity and closes the streams of the previous one. */

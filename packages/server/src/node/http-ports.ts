@@ -238,8 +238,13 @@ function httpsOptions(
 
 /** The expiry is a getter, because certificates are renewed while the port is open. */
 function withExpiry(listener: ListenerSnapshot, certificates: CertificateReloader): ListenerSnapshot {
-  return Object.defineProperty({ ...listener }, 'expiresAtMs', {
-    enumerable: true,
-    get: () => certificates.current.expiresAtMs,
-  })
+  return {
+    ...listener,
+    get expiresAtMs() {
+      return certificates.expiry.expiresAtMs
+    },
+    get expiringSubject() {
+      return certificates.expiry.expiringSubject
+    },
+  }
 }

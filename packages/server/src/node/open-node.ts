@@ -189,8 +189,9 @@ function interNodeOf(
     advertisedHost: nodeHost(self),
     identify,
     enforceEncryption: () => endpoint.enforceEncryption(),
-    get expiresAtMs() {
-      return tls?.expiresAtMs // The certificate is renewed while the port is open.
+    // The certificate is renewed while the port is open.
+    get expiry() {
+      return tls && { expiresAtMs: tls.expiresAtMs, expiringSubject: tls.expiringSubject }
     },
   }
 }

@@ -26,7 +26,7 @@ interface SnapshotSources {
   readonly disk: Disk
   /** Undefined while the application is stopped. */
   readonly application: Application | undefined
-  readonly interNode: Pick<InterNode, 'port' | 'expiresAtMs' | 'processes'>
+  readonly interNode: Pick<InterNode, 'port' | 'expiry' | 'processes'>
   /** The listeners other than those for clients and for other nodes. */
   readonly otherListeners: readonly ListenerSnapshot[]
   readonly loopMonitor: LoopMonitor
@@ -88,14 +88,14 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
 function listeners(
   config: Config,
   application: Application | undefined,
-  { port, expiresAtMs }: SnapshotSources['interNode'],
+  { port, expiry }: SnapshotSources['interNode'],
 ): ListenerSnapshot[] {
   const clustering = {
     interface: config.clusterHost ?? '[::]',
     port,
     protocol: 'clustering',
     purpose: 'inter-node and CLI tool communication',
-    ...(expiresAtMs === undefined ? {} : { expiresAtMs }),
+    ...expiry,
   }
   return [clustering, ...(application?.clientListeners.listeners ?? []).map((listener) => listener.snapshot())]
 }

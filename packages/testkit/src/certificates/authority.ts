@@ -10,10 +10,14 @@ export interface Wanted {
   readonly subject?: string
   /** `DNS:localhost,IP:127.0.0.1` */
   readonly alternativeNames?: string
-  readonly keyType?: 'rsa:2048' | 'ec'
+  readonly keyType?: 'rsa:1024' | 'rsa:2048' | 'ec'
   /** The issuer, if it is not the CA itself. */
   readonly issuer?: string
   readonly isAuthority?: boolean
+  /** Default: 60. */
+  readonly days?: number
+  /** Further options of `openssl req`, such as `-sha1`. */
+  readonly options?: readonly string[]
 }
 
 const LOCAL = 'DNS:localhost,IP:127.0.0.1'
@@ -38,7 +42,8 @@ export class Authority {
         ? ['basicConstraints=critical,CA:true', 'keyUsage=critical,keyCertSign,cRLSign']
         : ['basicConstraints=critical,CA:false', `subjectAltName=${alternativeNames}`]
     this.openssl(
-      ...['req', '-x509', ...key, '-nodes', '-days', '60', '-utf8', '-subj', subject, ...by],
+      ...['req', '-x509', ...key, '-nodes', '-days', String(wanted.days ?? 60), '-utf8', '-subj', subject, ...by],
+      ...(wanted.options ?? []),
       ...extensions.flatMap((extension) => ['-addext', extension]),
       ...['-keyout', this.file(`${name}-key`), '-out', this.file(name)],
     )

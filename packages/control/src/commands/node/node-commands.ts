@@ -200,14 +200,20 @@ async function checkCertificates(context: AppContext): Promise<ControlReply> {
   const expiring = expiringListeners(await resultOf(context, localHealth, {}), { count, unit }, Date.now())
   if (expiring.length === 0) return done({ message: `No certificates are expiring within ${count} ${unit}.` })
   const lines = expiring.map(
-    ({ interface: address, port, expiresAtMs }) =>
-      `Interface: ${address}, port: ${port}: expires on ${new Date(expiresAtMs).toISOString()}`,
+    ({ interface: address, port, expiresAtMs, expiringSubject = 'the certificate' }) =>
+      `Interface: ${address}, port: ${port}: ${expiringSubject} expires on ${new Date(expiresAtMs).toISOString()}`,
   )
   return refused([`Certificates are expiring within ${count} ${unit}:`, ...lines].join('\n'))
 }
 
-function certificateFact({ interface: address, port, protocol, expiresAtMs }: CertifiedListener): Json {
-  return { interface: address, port, protocol, expires: new Date(expiresAtMs).toISOString() }
+function certificateFact({
+  interface: address,
+  port,
+  protocol,
+  expiresAtMs,
+  expiringSubject = '',
+}: CertifiedListener): Json {
+  return { interface: address, port, protocol, subject: expiringSubject, expires: new Date(expiresAtMs).toISOString() }
 }
 
 const TAIL_LINES = 50

@@ -181,7 +181,8 @@ function certificatesText(value: Parameters<typeof isFacts>[0]): string {
   return certificates
     .map((one) => {
       const where = `Interface: ${factText(one, 'interface')}, port: ${factText(one, 'port')}`
-      return `${where}, protocol: ${factText(one, 'protocol')}, expires on ${factText(one, 'expires')}\n`
+      const subject = one['subject'] ? ` (${factText(one, 'subject')})` : ''
+      return `${where}, protocol: ${factText(one, 'protocol')}, expires on ${factText(one, 'expires')}${subject}\n`
     })
     .join('')
 }

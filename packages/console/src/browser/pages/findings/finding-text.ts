@@ -230,6 +230,10 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `runs at ${String(address)}, and a copy of it at ${String(copy)} was refused`,
     advice: 'Stop the copy. Then delete its data directory, or make it a separate cluster with ctl detach_copy.',
   }),
+  certificate_expiring: ({ subject, expires, ports }) => ({
+    title: `the certificate ${String(subject ?? 'of a listener')} is valid only until ${String(expires).slice(0, 10)}`,
+    advice: `From then on, TLS handshakes fail on port ${names(ports)}. Renew it in certfile or cacertfile; the node reloads these files.`,
+  }),
   clock_skew: ({ ahead_ms: ms }) => ({
     title: `its clock is ${durationText(Math.abs(number(ms)))} ${number(ms) > 0 ? 'ahead of' : 'behind'} the other nodes’ clocks`,
     advice: 'Synchronise the clocks with NTP. Until then, streams can delete messages early or late.',
