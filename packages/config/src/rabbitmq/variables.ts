@@ -49,8 +49,6 @@ const TLS_PORT = 5671
 const HTTPS_PORT = 15_671
 /** The image uses the AMQP certificate for the HTTP API too, unless that has its own. */
 const SHARED_FILES = ['CERTFILE', 'KEYFILE', 'CACERTFILE']
-/** With a CA file, the image requires client certificates by default. */
-const PEER_VERIFICATION = { RABBITMQ_SSL_VERIFY: 'verify_peer', RABBITMQ_SSL_FAIL_IF_NO_PEER_CERT: 'true' }
 
 /** `file`: `rabbitmq-env.conf`, which need not exist. */
 export function rabbitmqVariables(sources: Sources, file: string | undefined, findings: Findings): RabbitmqVariables {
@@ -129,7 +127,9 @@ function withImageTls(environment: Environment): Environment {
   }
   for (const file of SHARED_FILES) preset(`RABBITMQ_MANAGEMENT_SSL_${file}`, all[`RABBITMQ_SSL_${file}`])
   if ((all['RABBITMQ_SSL_CACERTFILE'] ?? '') === '') return all
-  for (const [name, value] of Object.entries(PEER_VERIFICATION)) preset(name, value)
+  // With a CA file, the image requires client certificates by default.
+  preset('RABBITMQ_SSL_VERIFY', 'verify_peer')
+  if (all['RABBITMQ_SSL_VERIFY'] === 'verify_peer') preset('RABBITMQ_SSL_FAIL_IF_NO_PEER_CERT', 'true')
   return all
 }
 

@@ -70,7 +70,7 @@ export interface TlsConfig extends InlineIdentity {
   /** OpenSSL names in order of preference. Undefined means Node's defaults. */
   readonly ciphers: readonly string[] | undefined
   readonly honorsCipherOrder: boolean
-  /** PEM. The DHE cipher suites need them. */
+  /** The DHE cipher suites need them: PEM, or `auto` for OpenSSL's well-known parameters. */
   readonly dhParameters?: string | undefined
   readonly refusesRenegotiation?: boolean
   readonly refusesResumption?: boolean
@@ -127,7 +127,7 @@ function fileSettings(named: (option: string) => Named) {
       ...named('dhfile'),
       type: file('dh'),
       isLenient: true,
-      text: 'The Diffie-Hellman parameters (PEM), without which the DHE cipher suites are unavailable.',
+      text: 'The Diffie-Hellman parameters (PEM). Without them, only the DHE suites in `ciphers` are available, with well-known parameters.',
     }),
     Dh: optional({
       ...named('dh'),
@@ -164,7 +164,7 @@ function ruleSettings(named: (option: string) => Named) {
       ...named('fail_if_no_peer_cert'),
       type: BOOLEAN,
       defaultText: '`true`',
-      text: 'With verify_peer: whether a client without a certificate is refused.',
+      text: 'With verify_peer: whether a client without a certificate is refused. `true` without verify_peer prevents the start.',
     }),
     Depth: single({
       ...named('depth'),
@@ -280,6 +280,11 @@ export function tlsOf<Group extends TlsGroup>(
     notices?.push(
       `${key}.verify = verify_peer refuses clients without a certificate. To accept them, set ${key}.fail_if_no_peer_cert = false`,
     )
+  // Erlang refuses this combination too. Ignoring it would accept every client that the operator wants to keep out.
+  if (!asksCertificate && needsCertificate === true)
+    problems.push(
+      `${key}.fail_if_no_peer_cert = true needs ${key}.verify = verify_peer. To accept clients without a certificate, set it to false`,
+    )
   // An operator who leaves the certificate to `ssl_options` expects its CAs too, and not the system's.
   const mayTrustSystem = (group === 'https' || group === 'metricsTls') && owner === group
   if (asksCertificate && caCertFile === undefined && !mayTrustSystem) {
@@ -287,7 +292,11 @@ export function tlsOf<Group extends TlsGroup>(
     // certificate.
     problems.push(`${key}.verify = verify_peer needs ${key}.cacertfile`)
   }
-  const dhParameters = values[`${group}Dh`] ?? dhParametersOf(`${key}.dhfile`, values[`${group}DhFile`], dependencies)
+  const ciphers = ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies)
+  const dhParameters =
+    values[`${group}Dh`] ??
+    dhParametersOf(`${key}.dhfile`, values[`${group}DhFile`], dependencies) ??
+    (ciphers?.some((name) => /^DHE-/i.test(name)) === true ? 'auto' : undefined)
   return Object.freeze({
     certFile,
     keyFile,
@@ -299,7 +308,7 @@ export function tlsOf<Group extends TlsGroup>(
     needsCertificate: asksCertificate && (needsCertificate ?? true),
     depth: values[`${group}Depth`],
     ...versionsOf(key, [...(values[`${group}Versions`]?.values() ?? [])], dependencies),
-    ciphers: ciphersOf(key, [...(values[`${group}Ciphers`]?.values() ?? [])], dependencies, dhParameters !== undefined),
+    ciphers,
     honorsCipherOrder: values[`${group}HonorsCipherOrder`],
     dhParameters,
     refusesRenegotiation: !values[`${group}Renegotiation`],
@@ -391,11 +400,10 @@ export function ciphersOf(
   key: string,
   asked: readonly string[],
   { problems, warnings }: TlsDependencies,
-  allowsDhe = true,
 ): readonly string[] | undefined {
   if (asked.length === 0) return undefined
   const all = new Set(getCiphers())
-  const hasCipher = (name: string): boolean => all.has(name.toLowerCase()) || (allowsDhe && isDheSuite(name))
+  const hasCipher = (name: string): boolean => all.has(name.toLowerCase()) || isDheSuite(name)
   const known = asked.map(opensslName).filter(hasCipher)
   const unknown = asked.filter((name) => !hasCipher(opensslName(name))).join(', ')
   if (known.length === 0)

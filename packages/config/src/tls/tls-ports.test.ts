@@ -23,6 +23,12 @@ describe.each([
     expect(given.notices).toContainEqual(expect.stringContaining(`set ${group}.fail_if_no_peer_cert = false`))
   })
 
+  test('is needed by fail_if_no_peer_cert = true, but not by false', () => {
+    const unverified = `${port} = 4000\n${group}.certfile = /a\n${group}.fail_if_no_peer_cert`
+    expect(problems(`${unverified} = true`)).toEqual([expect.stringContaining(`needs ${group}.verify = verify_peer`)])
+    expect(problems(`${unverified} = false`)).toEqual([])
+  })
+
   test.each([true, false])('follows fail_if_no_peer_cert = %s, without a notice', (needsCertificate) => {
     const given = config(`${lines}\n${group}.fail_if_no_peer_cert = ${needsCertificate}`)
     expect(tlsOf(given)).toMatchObject({ asksCertificate: true, needsCertificate })
@@ -89,4 +95,22 @@ test.each([
   const lines = `ssl_options.ciphers.1 = ${given}\nssl_options.ciphers.2 = TLS_RSA_WITH_RC4_128_MD5`
   const warnings = [expect.stringMatching(/ignored: TLS_RSA_WITH_RC4_128_MD5$/)]
   expect(config(`${LISTENER}\n${lines}`)).toMatchObject({ clientTls: { ciphers: [name] }, warnings })
+})
+
+test.each([
+  [undefined, true],
+  ['verify_none', false],
+])("with the image's CA file, RABBITMQ_SSL_VERIFY=%s requires a client certificate: %s", (verify, needsCertificate) => {
+  const environment = { RABBITMQ_SSL_CERTFILE: '/a', RABBITMQ_SSL_CACERTFILE: '/ca', RABBITMQ_SSL_VERIFY: verify }
+  expect(config({ environment }).clientTls.needsCertificate).toBe(needsCertificate)
+})
+
+test.each([
+  ['DHE-RSA-AES256-GCM-SHA384', 'auto'],
+  ['TLS_DHE_RSA_WITH_AES_128_GCM_SHA256', 'auto'],
+  ['ECDHE-RSA-AES256-GCM-SHA384', undefined],
+])('without dhfile, the cipher suite %s has the DH parameters %s', (name, dhParameters) => {
+  const given = config(`${LISTENER}\nssl_options.ciphers.1 = ${name}`)
+  expect(given.clientTls.dhParameters).toBe(dhParameters)
+  expect(given.warnings).toEqual([])
 })
