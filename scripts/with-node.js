@@ -95,7 +95,7 @@ function chooseNode() {
   const why =
     packaged === undefined
       ? `node_modules has none for ${platform} ('npm install' without --omit=optional brings it for Linux and for macOS on ARM)`
-      : `the one in node_modules does not run on this machine (it needs glibc 2.28, which Alpine Linux, for one, does not have)`
+      : `the one in node_modules does not run on this machine (it needs libatomic, and glibc 2.28, which Alpine Linux, for one, does not have)`
   return stop(
     `Node ${NODE_MAJOR} or newer is needed. This one is ${process.version}, and ${why}. Install Node ${NODE_MAJOR} or newer, by the system's packages or from nodejs.org.`,
   )

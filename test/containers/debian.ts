@@ -7,7 +7,7 @@ import { installDebianPackages } from '@warren/testkit/install'
 const EXCLUDED_FOLDERS = ['/usr/share/doc', '/usr/share/man', '/usr/share/locale']
 const CA_FILE = '/etc/ssl/certs/ca-certificates.crt'
 
-/** Fills `root` with a minimal Debian 12. */
+/** Fills `root` with a minimal Debian 12, and the one further library that Node.js needs. */
 export function makeDebianRoot(root: string, packages: readonly string[] = []): void {
   installDebianPackages(['mmdebstrap'])
   const options = [
@@ -16,7 +16,7 @@ export function makeDebianRoot(root: string, packages: readonly string[] = []): 
     '--aptopt=Acquire::Retries "3"',
     '--dpkgopt=force-unsafe-io',
     ...EXCLUDED_FOLDERS.map((folder) => `--dpkgopt=path-exclude=${folder}/*`),
-    ...packages.map((name) => `--include=${name}`),
+    ...['libatomic1', ...packages].map((name) => `--include=${name}`),
   ]
   // The private namespace removes the mounts of an interrupted run.
   execFileSync('unshare', ['--mount', 'mmdebstrap', ...options, 'bookworm', root], { stdio: 'inherit' })
