@@ -523,6 +523,17 @@ describe('members with different filters (GROUP-8)', () => {
     expect(leader.hello('b', member(1, { ...US, ...share() }))).toEqual(['b1 otherFilter'])
   })
 
+  test('a cancelled member keeps its partitions until it has left, so that their coordinators cancel no successor', () => {
+    const leader = new Leader()
+    leader.comparesFilters = false
+    leader.hello('a', member(1, { ...EU, ...share() }))
+    leader.hello('b', member(2, { ...US, ...share() }))
+    leader.comparesFilters = true
+
+    expect(leader.report('a', member(1, { ...EU, ...share(['p']) }))).toEqual(['b2 otherFilter'])
+    expect(leader.report('b', member(2, { ...US, ...share(), isLeaving: true }))).toContain('a1 assign pq')
+  })
+
   test('a single active consumer is not compared', () => {
     const leader = new Leader()
     leader.hello('a', member(1))

@@ -218,7 +218,8 @@ export class GroupCoordinator implements StreamCoordinator {
     const members = this.#members.get(group) ?? []
     this.#cancelOtherFilters(group, members)
     const admitted = members.filter(({ hasOtherFilter }) => hasOtherFilter !== true)
-    this.#assign(admitted)
+    // A partition's coordinator would cancel the successor of a member that still reads it with other filters.
+    if (!members.some(({ hasOtherFilter, assigned }) => hasOtherFilter && assigned.length > 0)) this.#assign(admitted)
     const state = this.#store.state(group)
     if (state.holder !== undefined && this.#isGone(state.holder, members)) {
       this.#free(group, state, this.#host.committed.endOffset)
