@@ -166,6 +166,16 @@ export const CAUSES = {
     meaning: 'A stall or failover interrupted a staged commit, which was rolled back.',
     remedy: 'Repeat the transaction.',
   },
+  messageLocked: {
+    group: 'failure',
+    meaning: 'Another transaction had locked a redelivered message.',
+    remedy: 'Repeat the transaction.',
+  },
+  exclusiveConflict: {
+    group: 'failure',
+    meaning: 'A consumer could not resume, because it or another consumer is exclusive.',
+    remedy: 'Subscribe again, or use a single active consumer.',
+  },
   noMetadataQuorum: {
     group: 'failure',
     meaning: 'The node could not reach a majority of the disc nodes.',

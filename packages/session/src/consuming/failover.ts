@@ -62,7 +62,7 @@ export function followQueue(broker: BrokerContext, consumer: Consumer, subscript
     const delayMs = waitedMs < FAILOVER_MS ? RETRY_MS : SLOW_RETRY_MS
     waitedMs += delayMs
 
-    if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue', 'leaderChanged')
+    if (exclusiveRefusals > EXCLUSIVE_REFUSALS_MAX) close('another consumer has taken the queue', 'exclusiveConflict')
     else if (waitedMs > DISCONNECTED_MS_MAX) close("the queue's leader is unavailable", 'leaderUnreachable')
     else timers.after(delayMs, proceed)
   }

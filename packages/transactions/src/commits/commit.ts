@@ -74,7 +74,7 @@ const OBSTACLE_CAUSES: Readonly<Record<Obstacle, Cause>> = {
   diskFull: 'diskFull',
   removed: 'leaderChanged',
   repeated: 'leaderChanged',
-  busy: 'leaderChanged',
+  busy: 'messageLocked',
   reassigned: 'transactionRefused',
   scattered: 'transactionRefused',
 }

@@ -302,12 +302,7 @@ export class Committer {
   #commitByPublishing(commit: Commit, demands: Demands, done: CommitDone): void {
     const admitted = this.#admit(demands)
     if (!Array.isArray(admitted)) done(admitted)
-    else
-      this.#publish(
-        commit,
-        admitted,
-        new SinglePublish((isSafe, failure) => done(isSafe ? COMMITTED : unconfirmed(failure))),
-      )
+    else this.#publish(commit, admitted, new SinglePublish((_isSafe, failure) => done(outcomeOf(failure))))
   }
 
   /** A crash preserves one block of the message log whole or not at all. */
@@ -348,7 +343,7 @@ export class Committer {
       const isLogSynced = isSafe && messageLog.durableSequence >= sequence
       if (isLogSynced) for (const [at, queue] of withheld.entries()) queue.safeUpTo(lastIndexes[at] ?? 0)
       for (const hold of holds) hold.release()
-      done(isSafe ? COMMITTED : unconfirmed(failure))
+      done(outcomeOf(failure))
     }
 
     // The messages are piece 0 of the outcome, and the acknowledgements piece 1.
@@ -408,11 +403,12 @@ function isLogged({ record }: QueueHandle, message: MessageRef): boolean {
   return record.durable && (message.isPersistent || QUEUE_TYPES[record.settings.type].isAlwaysDurable)
 }
 
-/** One message to one queue is atomic by itself. */
-function unconfirmed(failure: PartFailure | undefined): CommitOutcome {
-  return { kind: 'unknown', reason: 'a queue did not confirm a message', cause: failure?.cause ?? 'leaderChanged' }
+function outcomeOf(failure: PartFailure | undefined): CommitOutcome {
+  if (failure === undefined) return COMMITTED
+  return { kind: 'unknown', reason: 'a queue did not confirm a message', cause: failure.cause }
 }
 
+/** One message to one queue is atomic by itself. */
 function isSinglePublish({ publishes, removals, staged, groups }: Commit): boolean {
   const others = removals.size + (staged?.size ?? 0) + (groups?.size ?? 0)
   return others === 0 && publishes.length === 1 && publishes[0]?.targets.length === 1
