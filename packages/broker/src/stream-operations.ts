@@ -258,6 +258,8 @@ export interface Streams extends StandbyStore {
   futureStreams(): readonly FutureStream[]
   /** The number of messages in the streams that this node leads. */
   ledMessageCount(): number
+  /** Whether a stream that takes writes has yet to answer one of this node. O(streams in use). */
+  awaitsAnswers(): boolean
 }
 
 export interface FutureStream {

@@ -9,7 +9,8 @@ export function scriptedQueue(uid: number, epoch: number) {
   const queue = {
     uid,
     epoch,
-    record: { epoch, epochs: [] },
+    record: { epoch, epochs: [], settings: { overflow: 'drop-head' } },
+    holds: (_index: number) => false,
     isDurable: true,
     isClosed: false,
     takesUnfenced: true,

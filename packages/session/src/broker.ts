@@ -464,7 +464,11 @@ export class Broker {
 
   /** Closes the clients, and then the queues. The caller closes the message log. */
   stop(done: () => void): void {
-    this.stopClients(() => this.directory.pauseWaiting(() => this.#stopQueues(done)))
+    const stopQueues = (): void => this.#stopQueues(done)
+    // The cluster has continued without an isolated node, so no other node would take its messages.
+    const replicate = (): void =>
+      this.stopCause === 'maintenance' ? this.directory.awaitReplication(stopQueues) : stopQueues()
+    this.stopClients(() => this.directory.pauseWaiting(replicate))
   }
 
   #stopQueues(done: () => void): void {

@@ -142,6 +142,10 @@ export class StreamDirectory implements StreamPlugin {
     })
   }
 
+  awaitsAnswers(): boolean {
+    return this.#handles.values().some((handle) => handle.awaitsAnswers)
+  }
+
   ledMessageCount(): number {
     let count = 0
     for (const { replica } of this.#hosted.values()) {

@@ -97,6 +97,9 @@ export class StreamHandle implements Stream, ReaderSource {
   get takesPublishes(): boolean {
     return this.#isDeleted || (this.#producer.takesWrites && !this.#node.dispatcher.refusesConfirms)
   }
+  get awaitsAnswers(): boolean {
+    return this.#producer.awaitsAnswers
+  }
   get refusalCause(): Cause {
     const { dispatcher } = this.#node
     return dispatcher.refusesConfirms ? dispatcher.confirmRefusalCause : this.#producer.refusalCause

@@ -1,5 +1,6 @@
 /** Faults in the replication of mirrored and quorum queues, and in the placement of replicas. */
 import type { PlantedFault } from '../planted-fault.ts'
+import { LEADER_MOVE_FAULTS } from './queues/leader-moves.ts'
 import { REFERENCE_FAULTS } from './queues/references.ts'
 import { SLOW_PEER_FAULTS } from './queues/slow-peers.ts'
 
@@ -9,6 +10,7 @@ const SPREAD_TEST = 'packages/model/src/state/spread.test.ts'
 const ZONES_TEST = 'test/sim/zones.test.ts'
 
 export const MIRROR_FAULTS: readonly PlantedFault[] = [
+  ...LEADER_MOVE_FAULTS,
   ...REFERENCE_FAULTS,
   ...SLOW_PEER_FAULTS,
   {

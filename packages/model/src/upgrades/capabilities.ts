@@ -16,6 +16,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'A node that has restarted skips the publishes without confirms that were on their way to it.',
   },
+  sharedInheritances: {
+    flag: WARREN_0_8,
+    without: 'If a queue moves twice at once, a publish may be nacked, or stored twice if it has no confirm.',
+  },
   safeClassicDeliveryLimit: {
     flag: WARREN_0_8,
     without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",

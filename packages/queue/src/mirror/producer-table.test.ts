@@ -103,14 +103,37 @@ describe('a copy of a table of producers', () => {
 
   test('an unpacked table knows the same sequences, inheritance and recovered producers', () => {
     const table = tableOf(1, 3)
-    table.inherited = { epoch: 2, lastIndex: 7 }
+    table.inherited = [{ epoch: 2, lastIndex: 7 }]
     table.recover({ ...taken(2).takeChangedNote(), node: 'mole' })
 
     const copy = ProducerTable.unpack(table.pack())
 
     expect(fates(copy.find('hare', 1), 4)).toBe('tutn')
     expect(fates(copy.admit('mole', 1), 3)).toBe('utn')
-    expect(copy.fateOfIndex(2, 7)).toBe('taken')
+    expect(copy.inheritanceOf(2)).toEqual({ epoch: 2, lastIndex: 7 })
+  })
+
+  test('an epoch that a replica never followed is decided by the last one that it did (FORWARD-1)', () => {
+    const table = tableOf()
+    table.promote(2, 20)
+    table.promote(5, 50)
+
+    expect([1, 2, 4, 5].map((epoch) => table.inheritanceOf(epoch)?.lastIndex)).toEqual([undefined, 20, 20, 50])
+  })
+
+  test('a leader with gaps forgets the earlier changes of the leader', () => {
+    const table = tableOf()
+    table.promote(2, 20)
+    table.promote(0, 50)
+
+    expect(table.inheritanceOf(2)).toBeUndefined()
+  })
+
+  test('only the last eight changes of the leader are remembered', () => {
+    const table = tableOf()
+    for (let epoch = 1; epoch <= 9; epoch += 1) table.promote(epoch, epoch)
+
+    expect([1, 2].map((epoch) => table.inheritanceOf(epoch)?.epoch)).toEqual([undefined, 2])
   })
 
   describe.each([

@@ -3,11 +3,11 @@
  * publishing node, and it numbers its publishes to each queue without gaps. The leader owns the table, and each mirror
  * has a copy.
  *
- * SEQUENCE-1 A sequence is *taken* only if this replica has the message, or a leader that had it has settled it.
+ * SEQUENCE-1 A sequence is *taken* only if this replica has the message, or a leader that had it has settled it, or has
+ * discarded it as a duplicate or by a filter.
  * SEQUENCE-2 A sequence is *new* only if it was not accepted by any leader since epoch `since` whose messages this
  * replica inherited.
- * SEQUENCE-3 Every other sequence is *unknown*: rejected, or no longer tracked. The publisher gets a nack and may
- * publish again.
+ * SEQUENCE-3 Every other sequence is *unknown*: rejected, or no longer tracked.
  *
  * A producer's sequences arrive in ascending order, so a sequence that a leader skipped is never accepted later.
  *
@@ -18,12 +18,18 @@ import { type ProducerNote, producerKey } from './producer-note.ts'
 
 export type SequenceFate = 'new' | 'taken' | 'unknown'
 
-/** The part of the previous leader's history that a leader has, if it received that history without gaps. */
+/**
+ * One change of the leader. The new leader had followed the leader of `epoch` without gaps, and no later one. So of the
+ * messages of those leaders, every one up to `lastIndex` is present or settled, and none beyond it.
+ */
 export interface Inheritance {
   readonly epoch: number
-  /** Every message of the epoch up to this index is present or settled, and none beyond it. */
   readonly lastIndex: number
 }
+
+/** A former leader forwards its messages within a round trip, in which the queue does not move this often. */
+const INHERITANCES_MAX = 8
+const NO_INHERITANCES: readonly Inheritance[] = []
 
 /**
  * Only rejected publishes cause gaps. Sequences before the oldest run become unknown (SEQUENCE-3); they were answered
@@ -33,11 +39,11 @@ const RUNS_MAX = 16
 
 type PackedRuns = readonly [highest: number, firsts: readonly number[], lasts: readonly number[]]
 type PackedProducer = readonly [node: string, incarnation: number, number: number, all: PackedRuns, logged: PackedRuns]
-/** JSON writes an infinite `since`, and an absent inheritance, as null. */
+/** JSON writes an infinite `since` as null. */
 type PackedTable = readonly [
   since: number | null,
   lastNumber: number,
-  inherited: Inheritance | null,
+  inheritedText: string,
   producers: readonly PackedProducer[],
   recovered: readonly ProducerNote[],
 ]
@@ -89,6 +95,8 @@ export class Producer {
   readonly number: number
   /** The key of the producer's note, which is logged in every turn with a publish. */
   readonly key: string
+  /** A sequence was taken without a message, so the mirrors cannot derive the runs from the messages. */
+  hasSkipped = false
   #runs = new Runs()
   /** The logged sequences. The others become unknown after a restart. */
   #logged = new Runs()
@@ -120,6 +128,19 @@ export class Producer {
       if (sequence >= (firsts[run] as number)) return 'taken'
     }
     return 'unknown'
+  }
+
+  /** Whether the sequence is in a gap that the table still tracks. */
+  isInGap(sequence: number): boolean {
+    const { firsts } = this.#runs
+    const isTracked = firsts.length < RUNS_MAX || sequence > (firsts[0] as number) // There are RUNS_MAX runs.
+    return isTracked && this.fateOf(sequence) === 'unknown'
+  }
+
+  /** As `take`, for a publish that adds no message to the queue. */
+  skip(sequence: number, isLogged: boolean): void {
+    this.hasSkipped ||= sequence > this.highest
+    this.take(sequence, isLogged)
   }
 
   /** Hot path. Records that the queue has accepted the message. */
@@ -175,8 +196,8 @@ export class Producer {
 export class ProducerTable {
   /** See SEQUENCE-2. Infinity while nothing is known. */
   since: number
-  /** Set on a leader that knows exactly how much of the previous epoch it has. */
-  inherited: Inheritance | undefined = undefined
+  /** The latest changes of the leader, oldest first, since the last one whose new leader had gaps. */
+  inherited = NO_INHERITANCES
   readonly #byName = new Map<string, Producer>()
   readonly #byNumber = new Map<number, Producer>()
   /** Producers from the log that have not published since the recovery. */
@@ -189,9 +210,9 @@ export class ProducerTable {
 
   /** Restores a table from the result of `pack`. */
   static unpack(packed: string): ProducerTable {
-    const [since, lastNumber, inherited, producers, recovered] = JSON.parse(packed) as PackedTable // From `pack`.
+    const [since, lastNumber, inheritedText, producers, recovered] = JSON.parse(packed) as PackedTable // From `pack`.
     const table = new ProducerTable(since ?? Number.POSITIVE_INFINITY)
-    table.inherited = inherited ?? undefined
+    table.inheritedText = inheritedText
     for (const [node, incarnation, number, all, logged] of producers) {
       table.add(node, incarnation, number).unpack(all, logged)
     }
@@ -204,8 +225,17 @@ export class ProducerTable {
   pack(): string {
     const producers = Array.from(this.producers(), (producer) => producer.pack())
     const recovered = [...this.#recovered.values()]
-    const packed: PackedTable = [this.since, this.#lastNumber, this.inherited ?? null, producers, recovered]
+    const packed: PackedTable = [this.since, this.#lastNumber, this.inheritedText, producers, recovered]
     return JSON.stringify(packed)
+  }
+
+  /** `inherited` as pairs of numbers, which are separated by spaces. */
+  get inheritedText(): string {
+    return this.inherited.map(({ epoch, lastIndex }) => `${epoch} ${lastIndex}`).join(' ')
+  }
+  set inheritedText(text: string) {
+    const pairs = text.matchAll(/(\d+) (\d+)/g)
+    this.inherited = Array.from(pairs, ([, epoch, index]) => ({ epoch: Number(epoch), lastIndex: Number(index) }))
   }
 
   get size(): number {
@@ -230,12 +260,14 @@ export class ProducerTable {
     return this.find(node, incarnation) ?? this.add(node, incarnation, this.#lastNumber + 1)
   }
 
-  /** Adds a producer under the number that the leader assigned. */
+  /** Adds or replaces a producer, under the number that the leader assigned. */
   add(node: string, incarnation: number, number: number): Producer {
     const producer = new Producer(node, incarnation, number)
     const name = nameOf(node, incarnation)
     const recovered = this.#recovered.get(name)
     if (recovered !== undefined) producer.resume(recovered)
+    const replaced = this.#byName.get(name)
+    if (replaced !== undefined) producer.logged(replaced)
     this.#recovered.delete(name)
     this.#byName.set(name, producer)
     this.#byNumber.set(number, producer)
@@ -248,10 +280,17 @@ export class ProducerTable {
     this.#recovered.set(nameOf(note.node, note.incarnation), note)
   }
 
-  /** Returns the fate of a message that has no sequence, only the `index` that the leader of `epoch` gave it. */
-  fateOfIndex(epoch: number, index: number): SequenceFate {
-    if (this.inherited?.epoch !== epoch) return 'unknown'
-    return index <= this.inherited.lastIndex ? 'taken' : 'new'
+  /**
+   * This replica becomes the leader. `epoch` is that of the leader that it has followed without gaps, or 0 if it may lack
+   * any message. In that case the earlier changes of the leader say nothing about its messages either.
+   */
+  promote(epoch: number, lastIndex: number): void {
+    this.inherited = epoch === 0 ? NO_INHERITANCES : [...this.inherited, { epoch, lastIndex }].slice(-INHERITANCES_MAX)
+  }
+
+  /** The change of the leader that has ended or skipped `epoch`. Undefined if this leader may have gaps since then. */
+  inheritanceOf(epoch: number): Inheritance | undefined {
+    return this.inherited.findLast((each) => each.epoch <= epoch)
   }
 
   /** Removes the producers whose incarnation has ended, and reports each so that its note can be deleted. */

@@ -12,13 +12,12 @@ import type { NodeId } from '@warren/kernel'
  * - `failed <node>`: the node is down or frozen, or its disk is full.
  * - `cut <node> <peer>`: the link in that direction is cut, or the lane has broken at the node's end.
  * - `leaderChange <queue>`: the queue has a new epoch that a running node has not applied yet.
- * - `newEpoch <queue>`: for an instant, a new epoch of the queue is committed.
  * - `minority <queue>`: too few of the queue's replicas are in sync, so it may refuse a message that it has stored.
  */
 export type Condition =
   | `${'down' | 'failed'} ${NodeId}`
   | `cut ${NodeId} ${NodeId}`
-  | `${'leaderChange' | 'newEpoch' | 'minority'} ${string}`
+  | `${'leaderChange' | 'minority'} ${string}`
   | 'failure'
   | 'fullDisk'
   | 'delay'
@@ -82,12 +81,6 @@ export class FailureHistory {
   had(condition: Condition, fromMs: number, toMs: number = Number.POSITIVE_INFINITY): boolean {
     this.observe() // A check runs in the middle of an event.
     return this.#periods.get(condition)?.some((period) => period.fromMs <= toMs && period.toMs >= fromMs) === true
-  }
-
-  /** The number of separate periods in which the condition has held since `fromMs`. */
-  countOf(condition: Condition, fromMs: number): number {
-    this.observe()
-    return this.#periods.get(condition)?.filter(({ toMs }) => toMs >= fromMs).length ?? 0
   }
 
   /** The number of nodes that were down at any time of the interval. */

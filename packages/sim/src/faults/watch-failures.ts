@@ -32,7 +32,7 @@ function beginHistory(world: World, cluster: SimCluster): FailureHistory {
       if (vhost !== '/') continue
       if (epoch !== (epochs.get(uid) ?? epoch)) {
         leaderChanges.set(`leaderChange ${name}`, metadata.committed.appliedIndex)
-        instants.push(`leaderChange ${name}`, `newEpoch ${name}`)
+        instants.push(`leaderChange ${name}`)
       }
       if (isBelowMinimum(queue)) minorities.push(`minority ${name}`)
       epochs.set(uid, epoch)

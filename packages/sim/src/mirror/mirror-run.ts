@@ -15,7 +15,9 @@ import { watchFailures } from '../faults/watch-failures.ts'
 import { MaintenanceOperator } from '../operators/maintenance-operator.ts'
 import { RateOperator } from '../operators/rate-operator.ts'
 import { ZONED_NODES, ZoneOperator } from '../operators/zone-operator.ts'
+import { ProbeVhost } from '../rules/probe-vhost.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
+import { checkLeaderMoves } from '../rules/shapes/shape-rules.ts'
 import { World } from '../world/world.ts'
 import { Groups } from './checks/groups.ts'
 import { HandOuts } from './checks/hand-outs.ts'
@@ -146,10 +148,12 @@ export class MirrorRun {
     this.#isMaintained = isMaintained
   }
 
-  run(): Promise<MirrorRunReport> {
+  async run(): Promise<MirrorRunReport> {
     // Consumers reject messages, some messages have a TTL, and some dead-letter routes lead nowhere.
     this.#cluster.choices.choose('/', 'consumerRejected', 'messageExpired', 'unroutable')
-    return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    const report = await withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
+    if (this.#isMaintained) await checkLeaderMoves(await ProbeVhost.create(this.#world, this.#cluster, 'moves'))
+    return report
   }
 
   async #runWorkload(): Promise<MirrorRunReport> {

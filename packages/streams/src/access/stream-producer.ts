@@ -126,6 +126,10 @@ export class StreamProducer {
     return this.#unansweredBytes < STREAM_BYTES_MAX * this.#account.node.budgetScale
   }
 
+  get awaitsAnswers(): boolean {
+    return this.#state === 'accepting' && this.#unanswered.length + this.#openEntries > 0
+  }
+
   get #openEntries(): number {
     return this.#shared === undefined ? this.#builder.entries : 1
   }

@@ -31,7 +31,7 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
     `${QUEUES}/remote/peers/server/producer-intake.ts`,
     `${QUEUES}/remote/peers/server/producer-intake.test.ts`,
     {
-      'confirms-by-an-overflowed-last-index': ["fate === 'taken' && !isOfThatEpoch", 'false', 'FORWARD-5'],
+      'confirms-by-an-overflowed-last-index': ["isOfThatEpoch ? 'taken' : 'unknown'", "'taken'", 'FORWARD-5'],
     },
   ),
   ...faultsIn('indexes', `${QUEUES}/mirror/replica.ts`, `${QUEUES}/mirror/replica.test.ts`, {

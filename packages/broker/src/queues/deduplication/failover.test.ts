@@ -1,7 +1,7 @@
 /** Ids outlive the leader of their queue, whichever node a client publishes at. */
 import { plainToTable } from '@warren/codec'
 import { type Incarnation, type NodeId, present, type QueueName, type VhostName } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { queueDeclare, type TestClient } from '../../../../amqp/test-support/test-client.ts'
 
@@ -105,6 +105,7 @@ test('a consumed message is not stored again after two failovers, if the first n
   await cluster.pass(100)
   expect(replica.size, 'only c has received the acknowledgement').toBe(0)
 
+  vi.spyOn(replica, 'wouldGetGap').mockReturnValue(false) // As if the session could not be deferred (DEFERRED-2).
   // `b` is promoted and starts a replication session, but fails before it has sent the message to `c`.
   cluster.network.break(a, c)
   cluster.network.port(c).hold(b)

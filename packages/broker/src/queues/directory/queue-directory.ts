@@ -46,6 +46,7 @@ import type { CommitService, ServedQueues } from '../remote/peers/server/peer-se
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import type { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import type { QueueStandby } from '../standby/queue-standby.ts'
+import { awaitReplication } from './await-replication.ts'
 import type { DeliveryClaims } from './delivery-claims.ts'
 import type { GroupHolders } from './group-holders.ts'
 import type { MessageDispatcher, QueueHandle } from './message-dispatcher.ts'
@@ -235,6 +236,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   awaitLanes(nodes: readonly NodeId[], done: () => void): void {
     const { links, resendBuffers } = this.#parts
     awaitLanes({ turn: this.turn, timers: this.timers, links, resendBuffers }, nodes, done)
+  }
+
+  /** Before an orderly stop: calls `done` when other nodes have the publishes of this node's clients, or after a deadline. */
+  awaitReplication(done: () => void): void {
+    const { resendBuffers, streams } = this.#parts
+    awaitReplication({ timers: this.timers, resendBuffers, streams }, this.localQueues(), done)
   }
 
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */

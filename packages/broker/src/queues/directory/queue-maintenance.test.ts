@@ -100,13 +100,48 @@ test.each(['b', 'c'])('a replaced leader activates no consumer for one that has 
   expect(activity()).toEqual([true])
 })
 
-test('a publish that was delayed while its queue moved away and back is refused (PEERSERVER-6)', async () => {
+test('a move waits for the publishes that were sent before the queue had a mirror (MIRROR-9)', async () => {
   const { cluster, uid, publish, commit } = await open({}, [])
   const tracker = new TestTracker()
   cluster.network.port('c').hold('a')
   await publish('early', { tracker }, 'c')
   await commit({ kind: 'moveQueue', uid, node: 'b' })
+  await pass(cluster, 2)
+  await publish('later', { tracker }, 'c')
+  expect(cluster.record('a', uid).leader).toBe('a')
+
+  cluster.network.port('c').release('a')
   await pass(cluster, 1)
+
+  expect(cluster.record('a', uid).leader).toBe('b')
+  expect(tracker.state).toBe('aa')
+  expect(await cluster.texts(cluster.handle('b', uid), 3)).toEqual(['early', 'later*', ''])
+})
+
+test('a publish waits for a new leader that has not applied its move yet', async () => {
+  const { cluster, uid, publish, commit } = await open({}, [])
+  const tracker = new TestTracker()
+  cluster.network.port('c').hold('a')
+  await commit({ kind: 'moveQueue', uid, node: 'b' })
+  cluster.node('b').metadata.isLagging = true
+  cluster.network.port('c').release('a')
+  await cluster.quiet()
+  expect(cluster.record('c', uid)).toMatchObject({ leader: 'b', mirrors: [] })
+  await publish('first', { tracker }, 'c')
+
+  cluster.node('b').metadata.isLagging = false
+  await pass(cluster, 1)
+
+  expect(tracker.state).toBe('a')
+})
+
+test('a publish that a stalled lane has delayed while its queue moved away and back is refused (PEERSERVER-6)', async () => {
+  const { cluster, uid, publish, commit } = await open({}, [])
+  const tracker = new TestTracker()
+  cluster.network.port('c').hold('a')
+  await publish('early', { tracker }, 'c')
+  await commit({ kind: 'moveQueue', uid, node: 'b' })
+  await pass(cluster, 6) // The deadline of MIRROR-9.
   await publish('later', { tracker }, 'c')
   await commit({ kind: 'moveQueue', uid, node: 'a' })
   await pass(cluster, 1)

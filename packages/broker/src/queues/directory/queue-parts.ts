@@ -66,6 +66,7 @@ interface Directory extends ServedQueues, LedQueues {
   localHandle(uid: QueueUid): LocalHandle | undefined
   isIdle(record: QueueRecord): boolean
   changed(): void
+  awaitLanes(nodes: readonly NodeId[], done: () => void): void
 }
 
 export class QueueParts {
@@ -203,6 +204,7 @@ export class QueueParts {
       replica: (uid: QueueUid) => this.mirrors.replicas.awake(uid),
       holderOf: (uid: QueueUid) =>
         this.local.find(uid) ?? this.dormant.handle(uid)?.awake() ?? this.mirrors.replicas.awake(uid),
+      awaitLanes: (nodes: readonly NodeId[], done: () => void) => this.#directory.awaitLanes(nodes, done),
       registry: () => this.mirrors,
       standbyDamaged: (uids: readonly QueueUid[] | 'all') => this.standby.replicas.damaged(uids),
       isIdle: (record: QueueRecord) => this.#directory.isIdle(record),

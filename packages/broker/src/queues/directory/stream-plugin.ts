@@ -72,6 +72,7 @@ export const NO_STREAMS: StreamPlugin = {
   damage: () => [],
   futureStreams: () => [],
   ledMessageCount: () => 0,
+  awaitsAnswers: () => false,
   laneChanged() {},
   writable() {},
   record: () => 'taken',

@@ -12,7 +12,6 @@ import {
   isTransactionQueue,
   mayRefuse,
   type QueueRecord,
-  replicasMin,
   type TransactionHeaders,
 } from '@warren/model'
 import { countRefusal, type QueueCounts } from '@warren/queue'
@@ -481,12 +480,9 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return admittance
   }
 
-  /** FORWARD-7. Whether a pause of the disk may be about to move the queue, which has deduplication ids. */
-  #mayMoveWithIds({ hasId, idCount }: Deduplication): boolean {
-    if (this.#queue.mirrors === undefined || this.#dependencies.disk.diskStall !== 'pause') return false
-    const { record } = this.#queue
-    // The queue can move only if enough other replicas remain.
-    return (hasId || idCount > 0) && record.syncSet.length > Math.max(1, replicasMin(record))
+  /** FORWARD-7. Whether the message has a deduplication id, which a next leader would get only with the message. */
+  #mayMoveWithIds({ hasId }: Deduplication): boolean {
+    return hasId && this.#queue.mirrors !== undefined
   }
 
   /** Hot. `LocalPublisher` is about to write the admitted message, so its id is recorded. */

@@ -4,10 +4,11 @@ import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, type Producer } from '@warren/queu
 import type { MessageLog } from '@warren/storage'
 import { describe, expect, test } from 'vitest'
 import { B, contentOf, messageOf } from '../../../test-support/queue-fakes.ts'
-import { type ConfirmParts, RepeatedPublish, SinglePublish } from '../../confirm-parts.ts'
+import { type ConfirmParts, SinglePublish } from '../../confirm-parts.ts'
 import { Turn } from '../../turn.ts'
 import { AdmittedTargets, LocalPublisher } from './local-publisher.ts'
 import type { AdmittedMessage, LocalQueue } from './local-queue.ts'
+import { DuplicatePublish } from './takeover/duplicate-publish.ts'
 
 const [PERSISTENT, TRANSIENT] = [messageOf(), messageOf(contentOf(), false)]
 const UNSYNCED_BYTES_MAX = 100
@@ -127,13 +128,13 @@ describe('a duplicate', () => {
     expect(events).toEqual(count === 0 ? [] : ['write log'])
   })
 
-  test('waits for the mirrors as a repeated publish, which no leader change confirms', () => {
+  test('waits for the mirrors with its message, which a next leader may need (FORWARD-7)', () => {
     const { queue, publish } = open()
     const [taker, duplicate] = [queue('t', { isMirrored: true }), queue('d', { isMirrored: true })]
     const tracker = new SinglePublish(() => {})
     publish([taker], [duplicate]).reportTo(tracker, 1)
     publish([taker, duplicate]).reportTo(tracker, 2)
-    const repeated = [taker, duplicate].map(({ mirrors }) => mirrors.trackers.map((t) => t instanceof RepeatedPublish))
+    const repeated = [taker, duplicate].map(({ mirrors }) => mirrors.trackers.map((t) => t instanceof DuplicatePublish))
     expect(repeated).toEqual([
       [false, false],
       [true, false],

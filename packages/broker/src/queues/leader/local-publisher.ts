@@ -185,7 +185,7 @@ export class LocalPublisher {
     this.#join(duplicates, duplicateCount, message.isPersistent)
     for (let i = 0; i < duplicateCount; i += 1) this.#awaitIfUnstored(duplicates[i] as LocalQueue) // i < count.
     // FORWARD-3 does not let the next leader take another node's publish.
-    if (this.#metadata.ownDisk.diskStall === 'pause' && targets !== this.peerTargets) this.#keepDuplicate(message)
+    if (targets !== this.peerTargets) this.#keepDuplicate(message)
     return parts
   }
 

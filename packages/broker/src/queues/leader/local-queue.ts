@@ -56,6 +56,7 @@ import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
+import { mayGetUnfenced } from '../mirror/sync-set-changes.ts'
 import { AnnotationNotes } from '../records/notes/annotation-notes.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import { QueueNotes } from '../records/notes/queue-notes.ts'
@@ -133,7 +134,7 @@ export class LocalQueue {
   readonly consumerRegistry: ConsumerRegistry
   /**
    * Publishes without an epoch are accepted (`PeerServer`, PEERSERVER-6): the queue is in its first or second epoch, or
-   * it has had no mirrors.
+   * it has had no mirrors, or only new ones.
    */
   takesUnfenced = false
   mirrors: MirrorLeader | undefined = undefined
@@ -585,7 +586,7 @@ export class LocalQueue {
 
   #updateMirrors(formerMembers?: FormerMembers): void {
     const isAlone = this.#record.mirrors.length === 0
-    if (isAlone) this.takesUnfenced = true
+    if (isAlone || mayGetUnfenced(this.#record)) this.takesUnfenced = true
     if (!isAlone && this.mirrors === undefined) this.mirrors = this.#dependencies.lead(this, formerMembers)
     else this.mirrors?.update()
   }

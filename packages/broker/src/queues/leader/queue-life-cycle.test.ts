@@ -61,14 +61,18 @@ describe('a queue that opens', () => {
   })
 
   test.each([
-    [2, [B], true],
-    [3, [B], false],
-    [3, [], true],
-  ])('in epoch %i with the mirrors %j takes publishes without an epoch: %s', async (epoch, mirrors, takesUnfenced) => {
-    const { queue } = await opened({ ...ledUntil(epoch), mirrors })
-    queue.update(recordWith({ mirrors: [B] }, queue.record))
-    expect([queue.takesUnfenced, queue.nextIndex]).toEqual([takesUnfenced, epoch * EPOCH_INDEXES + 1])
-  })
+    [2, [B], [B], true],
+    [3, [B], [B], false],
+    [3, [B], [], true],
+    [3, [], [], true],
+  ])(
+    'in epoch %i with the mirrors %j, of which %j were in sync, takes publishes without an epoch: %s',
+    async (epoch, mirrors, parted, takesUnfenced) => {
+      const { queue } = await opened({ ...ledUntil(epoch), mirrors, parted })
+      queue.update(recordWith({ mirrors: [B] }, queue.record))
+      expect([queue.takesUnfenced, queue.nextIndex]).toEqual([takesUnfenced, epoch * EPOCH_INDEXES + 1])
+    },
+  )
 
   test('after a restart has its ids and annotations, and redelivers without waiting for the disk', async () => {
     const { cluster, node, queue, restart } = await ledQueue(DEDUPLICATING)

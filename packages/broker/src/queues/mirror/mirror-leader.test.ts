@@ -32,7 +32,16 @@ function open(record: object = {}, count = 0) {
     uid: 7,
     epoch: 2,
     lastIndex: count,
-    record: { mirrors: [b], syncSet: [a], parted: [], mirrorsChangedAt: 5, epochs: [], ...AUTOMATIC, ...record },
+    record: {
+      mirrors: [b],
+      syncSet: [a],
+      parted: [],
+      quorum: [],
+      mirrorsChangedAt: 5,
+      epochs: [],
+      ...AUTOMATIC,
+      ...record,
+    },
     notes: { returnsCount: 0, producers: new ProducerTable(1), all: () => [], get: () => undefined },
     storedRuns: () => IndexRuns.of([...stored]),
     holds: (index: number) => stored.has(index),
@@ -48,6 +57,8 @@ function open(record: object = {}, count = 0) {
     slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { current: { member() {} } } }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
+    fence: { hasPassed: () => true },
+    sharesInheritances: () => true,
     requeueNotesMax: () => Number.POSITIVE_INFINITY,
     incarnationOf: () => nodes.incarnation,
     scheduleFlush() {
@@ -420,13 +431,21 @@ describe('a mirror that leaves the sync set', () => {
   })
 })
 
+const MIN_IN_SYNC = { settings: { type: 'classic', mirroring: { minInSync: 2 } } }
+
 test.each([
   ['it lacks only the former leader for its majority', {}, [], true],
   ['the former leader is down', {}, [c], false],
   ['its mirrors have changed since', { mirrorsChangedAt: 6 }, [], false],
   ['it has a majority', { syncSet: [a, b] }, [], false],
   ['it lacks more than one replica', { mirrors: [b, d, e, c], parted: [b, c, d, e] }, [], false],
-  ['it is a mirrored classic queue', { settings: { type: 'classic', mirroring: { minInSync: 2 } } }, [], false],
+  ['it is a classic queue whose other replicas have never led', MIN_IN_SYNC, [], false],
+  [
+    'it is a classic queue that lacks it for min-in-sync',
+    { ...MIN_IN_SYNC, epochs: [{ leader: c }, { begunAt: 5 }] },
+    [],
+    true,
+  ],
 ])('whether a queue awaits its former leader if %s (MIRROR-6)', (_, record, down, isAwaited) => {
   const { leader, nodes, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c], epochs: [{ begunAt: 5 }] })
   nodes.down = down

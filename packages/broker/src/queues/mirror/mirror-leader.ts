@@ -13,7 +13,7 @@
  * its replication session.
  * MIRROR-5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
  * MIRROR-6 A planned change of leader takes the former leader out of the sync set until it has compared its messages.
- * If that costs a quorum queue its majority, publishes wait by MIRROR-5 instead of being refused.
+ * If that costs a queue its majority or its `min-in-sync`, publishes wait by MIRROR-5 instead of being refused.
  * MIRROR-7 While a converted queue cannot form its group (QUORUM-4), its publishes are refused, and those that wait are
  * failed.
  * MIRROR-8 Restarted mirrors rejoin many queues over minutes, and a dormant queue only when it wakes. So for a limited
@@ -21,6 +21,8 @@
  * of its replicas is running and reachable. They wait by MIRROR-5, like those in transit when a majority is lost.
  * That time ends as soon as a majority is in sync, so the queue refuses publishes at once if it loses that majority.
  * It begins again if the queue loses its majority while it has an excluded mirror to readmit (LATE-5).
+ * MIRROR-9 A queue's first mirror joins the sync set only after the last publish that was sent without an epoch, and has
+ * that message (`PublishFence`). No node could send such a publish again if the queue moved.
  *
  * If a mirror crashes, confirms wait until its removal from the sync set is committed. If the leader crashes, the
  * metadata promotes a member of the sync set, which has every confirmed message by MIRROR-1.
@@ -29,6 +31,7 @@
 import { assert, type LogIndex, type NodeId } from '@warren/kernel'
 import {
   cannotForm,
+  completeReplicas,
   isBelowMinimum,
   isIdOfIndex,
   isOfGroup,
@@ -47,7 +50,7 @@ import { isSyncedAutomatically } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
 import type { TimedLeader } from './slow-peers/peer-lateness.ts'
-import { ackTimeoutMs, keepsProgress, SyncSetChanges } from './sync-set-changes.ts'
+import { ackTimeoutMs, keepsProgress, mayGetUnfenced, SyncSetChanges } from './sync-set-changes.ts'
 
 /** MIRROR-8. As long as the longest visit (VISIT-8). Later publishes are refused until the queue has its majority. */
 const REJOIN_MS_MAX = 60_000
@@ -71,6 +74,8 @@ export class MirrorLeader implements TimedLeader {
   cannotForm = false
   /** The index that the sync set has, even without a majority (MIRROR-5). Delivery watermarks wait for it. */
   readonly known = new SafeIndex()
+  /** The queue's last index when it opened, or got its first mirror. */
+  readonly startIndex: number
   readonly #safe = new SafeIndex()
   readonly #queue: MirroredQueue
   readonly #host: MirrorLeaderHost
@@ -89,7 +94,9 @@ export class MirrorLeader implements TimedLeader {
   constructor(queue: MirroredQueue, host: MirrorLeaderHost, history?: MirrorHistory) {
     this.#queue = queue
     this.#host = host
-    this.#changes = new SyncSetChanges(queue, host.propose, () => this.#advance(), host.slowPeers.lateness)
+    this.startIndex = queue.lastIndex
+    const mayGrow = (): boolean => this.#mayGrow()
+    this.#changes = new SyncSetChanges(queue, host.propose, () => this.#advance(), host.slowPeers.lateness, mayGrow)
     this.#sessions = new ReplicationSessions(queue, host, this.#mirrors, this.#changes)
     this.#sessions.lastNumber = history?.lastSession ?? 0
     this.#formerMembers = history?.formerMembers ?? new FormerMembers()
@@ -135,9 +142,10 @@ export class MirrorLeader implements TimedLeader {
 
   /** MIRROR-6, MIRROR-8. For a queue with too few replicas in sync: whether publishes wait instead of being refused. */
   get expectsMajority(): boolean {
-    if (this.awaitsFormerLeader) return true
     const { record } = this.#queue
-    if (!needsMajority(record) || this.#host.clock.nowMs() >= this.#rejoinUntilMs) return false
+    const isEarly = this.#host.clock.nowMs() < this.#rejoinUntilMs
+    if (!needsMajority(record)) return this.awaitsFormerLeader && isEarly
+    if (this.awaitsFormerLeader || !isEarly) return this.awaitsFormerLeader
 
     const isReachable = (node: NodeId): boolean => this.#host.isRunning(node) && this.#host.lane(node) !== undefined
     return (
@@ -166,6 +174,13 @@ export class MirrorLeader implements TimedLeader {
 
     // The queue wakes again when the mirror can be reached (VISIT-3), but would have forgotten an operator's command.
     return this.#host.lane(node) === undefined && progress.isWanted === undefined
+  }
+
+  /** Whether this leader's messages up to `index` are still on their way to a replica that may be the next leader. */
+  isReplicating(index: number): boolean {
+    if (this.#isClosed || index <= this.startIndex) return false
+    const lacks = (node: NodeId): boolean => this.#host.lane(node) !== undefined && this.reachedBy(node) < index
+    return completeReplicas(this.#queue.record).some(lacks)
   }
 
   /** The index up to which the node's replica has everything. */
@@ -219,8 +234,18 @@ export class MirrorLeader implements TimedLeader {
       this.#rejoinUntilMs = 0 // MIRROR-8 does not cover a later failure.
     else this.#readmitLateMirrors()
     this.awaitsFormerLeader = this.#isAfterHandOver()
+    if (this.#mirrors.size > 0) this.#mayGrow() // The fence's round runs while the first mirror is synchronised.
     this.#advance()
     this.#checkForming()
+  }
+
+  /** MIRROR-9. A first mirror waits for the publishes without an epoch. */
+  #mayGrow(): boolean {
+    const { record } = this.#queue
+    const retry = (): void => {
+      for (const [node, progress] of this.#mirrors) this.#changes.grow(node, progress)
+    }
+    return !mayGetUnfenced(record) || this.#host.fence.hasPassed(record, retry)
   }
 
   #expectRejoin(): void {
@@ -260,17 +285,22 @@ export class MirrorLeader implements TimedLeader {
     }
   }
 
-  /** MIRROR-6. True if a quorum queue lacks its majority only until its former leader is back in the sync set. */
+  /** MIRROR-6. True if the queue has too few replicas in sync only until its former leaders are back in the sync set. */
   #isAfterHandOver(): boolean {
     const { record } = this.#queue
-    const lacksMajority = needsMajority(record) && isBelowMinimum(record)
-    const promotion = record.epochs.at(-1)
-    const formerLeader = record.mirrors.at(-1)
-    if (!lacksMajority || promotion === undefined || formerLeader === undefined) return false
+    const { epochs, mirrors, syncSet } = record
+    const promotion = epochs.at(-1)
+    const formerLeader = mirrors.at(-1)
+    if (!isBelowMinimum(record) || promotion === undefined || formerLeader === undefined) return false
 
     const hasSameMirrors = isIdOfIndex(promotion.begunAt, record.mirrorsChangedAt)
-    const lacksOnlyOne = record.syncSet.length + 1 >= replicasMin(record)
-    return hasSameMirrors && lacksOnlyOne && this.#host.isRunning(formerLeader)
+    const hasLed = (node: NodeId): boolean =>
+      needsMajority(record) ? node === formerLeader : epochs.some(({ leader }) => leader === node)
+    const returning = mirrors.filter((node) => hasLed(node) && !syncSet.includes(node) && this.#host.isRunning(node))
+    // The next move can add a mirror meanwhile.
+    const isUnderWay =
+      hasSameMirrors || (!needsMajority(record) && (this.awaitsFormerLeader || record.move !== undefined))
+    return isUnderWay && syncSet.length + returning.length >= replicasMin(record)
   }
 
   /** MIRROR-7. Each tick calls this too, because the record does not change when a mirror that lags goes down. */
@@ -370,7 +400,7 @@ export class MirrorLeader implements TimedLeader {
 
     // An awaited mirror is always synchronised. For the others an operator's command decides. Without one, a returning
     // mirror is synchronised, and a new mirror only if the policy says so, or after a change of the primary site.
-    const isReturning = have.total > 0
+    const isReturning = have.total > 0 || this.awaitsFormerLeader
     const missing = this.#queue.storedRuns().without(have)
     const isRebuilt = isRebuiltAfterSiteChange(this.#queue.record, this.#queue.notes, missing.firsts[0] ?? 0)
     const isWanted = progress.isWanted ?? (isReturning || isRebuilt || isSyncedAutomatically(this.#queue.record))

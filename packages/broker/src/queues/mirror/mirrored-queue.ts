@@ -6,6 +6,7 @@ import type { MessageLog } from '@warren/storage'
 import type { Note } from '../records/notes/note-kinds.ts'
 import type { QueueNotes } from '../records/notes/queue-notes.ts'
 import type { BatchWriter } from '../records/wire/batch-writer.ts'
+import type { PublishFence } from './publish-fence.ts'
 import type { SlowPeers } from './slow-peers/slow-peers.ts'
 
 /** An open lane to a mirror's node. */
@@ -54,6 +55,7 @@ export interface MirrorLeaderHost {
   readonly clock: Clock
   readonly timers: Timers
   readonly slowPeers: SlowPeers
+  readonly fence: Pick<PublishFence, 'hasPassed'>
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
   readonly syncBytesPerSecond?: number | undefined
   /** Undefined while the lane is closed. */
@@ -61,6 +63,8 @@ export interface MirrorLeaderHost {
   readonly isRunning: (node: NodeId) => boolean
   /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
+  /** Whether the mirrors can read the note `inherited` (FORWARD-1). */
+  sharesInheritances(): boolean
   /** The most requeue notes for one record. */
   requeueNotesMax(): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */

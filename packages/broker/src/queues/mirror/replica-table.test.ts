@@ -198,7 +198,7 @@ describe.each(['open', 'dormant', 'woken'])('a replica that is %s (SLEEP-2)', (s
 
     expect(replica.notes.get('floor x')).toBe('text')
     expect(replica.notes.producers.find(C, 1).fateOf(3)).toBe('taken')
-    expect(replica.notes.producers.inherited).toEqual({ epoch: 2, lastIndex: 5 })
+    expect(replica.notes.producers.inherited).toEqual([{ epoch: 2, lastIndex: 5 }])
   })
 })
 

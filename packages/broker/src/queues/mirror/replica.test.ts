@@ -391,13 +391,14 @@ describe('producers (REPLICA-3)', () => {
   })
 
   test.each([
-    [2, 'taken', []],
-    [3, 'unknown', ['producer 1 c=']],
-  ])('a publish from epoch 2 is, in a session of epoch %i, %s', (epoch, fate, entries) => {
+    [2, [2, 3, 4, 5], 'taken', []],
+    [3, [2, 3, 4, 5], 'unknown', ['producer 1 c=']],
+    [3, [2, 3, 4], 'taken', ['producer 1 c=']],
+  ])('a publish from epoch 2 is, in a session of epoch %i with the messages %j, %s', (epoch, alive, fate, entries) => {
     const { open, receive, logged, fates } = holding([producer(0)])
     receive(4, { sequence: 1 })
     logged()
-    open([2, 3, 4], [producer(1)], { epoch })
+    open(alive, [producer(1)], { epoch })
     expect(fates(1)).toEqual([fate])
     expect(logged()).toEqual([...entries, 'settle 1'])
   })
@@ -581,20 +582,21 @@ describe('recovery and stepping down', () => {
     expect(messages.size).toBe(6)
     expect(lastIndex).toBe(9)
     expect(replica.notes.all()).toEqual([['ttl', 'x']])
-    expect(replica.notes.producers.inherited).toBeUndefined()
+    expect(replica.notes.producers.inherited).toEqual([])
   })
 })
 
 describe('the end of a replica', () => {
   test.each([
     ['is synchronised', () => {}, { epoch: 2, lastIndex: 3 }],
-    ['is being synchronised', ({ open }) => open([1, 2, 3]), undefined],
-    ['has missed an epoch', ({ replica }) => replica.follow({ ...IN_SYNC, epoch: 3 }), undefined],
+    ['is being synchronised', ({ open }) => open([1, 2, 3, 4]), undefined],
+    ['lacks no message of a new session', ({ open }) => open([1, 2, 3]), { epoch: 2, lastIndex: 3 }],
+    ['has missed an epoch', ({ replica }) => replica.follow({ ...IN_SYNC, epoch: 3 }), { epoch: 2, lastIndex: 3 }],
   ])("whether a promoted replica that %s knows its part of the last leader's messages", (_, act, inherited) => {
     const opened = holding()
     act(opened)
     opened.replica.handOver()
-    expect(opened.replica.notes.producers.inherited).toEqual(inherited)
+    expect(opened.replica.notes.producers.inherited.at(-1)).toEqual(inherited)
   })
 
   test('a promotion logs the settlements, and nothing is acknowledged after it', () => {

@@ -30,6 +30,7 @@ import {
   type NodeId,
   type Position,
   type QueueUid,
+  type VhostName,
 } from '@warren/kernel'
 import { QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import { IndexRuns, MESSAGE_LOGGED, type MessageFeed, ProducerTable, SettleRanges } from '@warren/queue'
@@ -75,7 +76,7 @@ export class Replica implements TurnMember {
   /** Whether the host has listed this replica for the next log sync. */
   isListed = false
   readonly uid: QueueUid
-  readonly vhost: string
+  readonly vhost: VhostName
   /** The leader's number for the current replication session. Every answer carries it. */
   session = 0
   /** False once the session's lane has closed, or its leader has ended it or been replaced (SLEEP-3). */
@@ -218,7 +219,7 @@ export class Replica implements TurnMember {
     this.#lastIndex = Math.max(this.#lastIndex, lastIndex)
 
     this.notes = notes
-    this.#producers = new ReplicaProducers(notes)
+    this.#producers = new ReplicaProducers(notes, epoch)
     notes.set(NOTES.delivered, '') // A mirror keeps the delivery watermark out of its log.
   }
 
@@ -238,7 +239,7 @@ export class Replica implements TurnMember {
 
   /** SLEEP-1. False if the replica still needs something from its leader. */
   get canSleep(): boolean {
-    return this.#producers.isCompleteFor(this.#epoch) && !this.#messages.hasDamaged && this.#reused === undefined
+    return this.#producers.completeEpoch === this.#epoch && !this.#messages.hasDamaged && this.#reused === undefined
   }
 
   /** Closes a replica for which `canSleep` is true, and returns its dormant form. */
@@ -292,6 +293,13 @@ export class Replica implements TurnMember {
     })
   }
 
+  /** DEFERRED-1. Whether the session of a new leader would cause the first gap in the replica's messages. */
+  wouldGetGap(epoch: Epoch, alive: IndexRuns): boolean {
+    const { completeEpoch } = this.#producers
+    const hasNoGap = completeEpoch > 0 && this.#reused === undefined
+    return hasNoGap && completeEpoch < epoch && alive.without(this.#messages.runs()).size > 0
+  }
+
   /** Starts a replication session. Drops the messages that the leader no longer has, and returns the remaining ones. */
   open(leader: NodeId, epoch: Epoch, opened: MirrorOpen): IndexRuns {
     assert(epoch >= this.#epoch, 'REPLICA-2: no session starts with a former leader')
@@ -311,6 +319,7 @@ export class Replica implements TurnMember {
     this.notes.enterEpoch(this.#loggedEpoch, missing.size === 0)
     this.#takeNotes(notes, missing, commitNotes)
     this.#producers.sessionStarted(epoch, opened)
+    if (missing.size === 0 && this.#reused === undefined) this.#producers.synchronised()
     this.#acknowledgements.sessionStarted(this.#host.messageLog.appendedSequence)
 
     this.#settleStale(stored.without(alive), commitNotes, notes)
@@ -323,7 +332,7 @@ export class Replica implements TurnMember {
   #takeNotes(received: readonly Note[], missing: IndexRuns, commitNotes: readonly Note[]): void {
     const leaderNotes = received.map((note) => inMirrorTime(note, this.aheadMs))
     const storable = this.#withheldIds.withhold(leaderNotes, missing, this) // An id is stored only with its message.
-    const skipped = new Set([NOTES.delivered, NOTES.partial, ...commitNotes.map(([key]) => key)])
+    const skipped = new Set([NOTES.delivered, NOTES.partial, NOTES.inherited, ...commitNotes.map(([key]) => key)])
     const taken = storable.filter(([key]) => !skipped.has(key))
     const partial = this.notes.get(NOTES.partial)
     if (partial !== undefined) taken.push([NOTES.partial, partial])
@@ -504,8 +513,7 @@ export class Replica implements TurnMember {
   /** For a promotion: closes the replica, and returns its messages and the last index. */
   handOver(): { readonly messages: MessageFeed; readonly lastIndex: LogIndex } {
     const lastIndex = this.#lastIndex as LogIndex
-    const hasAllPublishes = this.#producers.isCompleteFor(this.#epoch)
-    this.notes.producers.inherited = hasAllPublishes ? { epoch: this.#epoch, lastIndex } : undefined
+    this.notes.producers.promote(this.#producers.completeEpoch, lastIndex)
 
     this.#close()
     return { messages: this.#messages.handOver(), lastIndex }

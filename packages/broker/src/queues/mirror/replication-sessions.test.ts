@@ -47,6 +47,8 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     },
     lane: () => (lane.isOpen ? lane : undefined),
     isRunning: () => true,
+    fence: { hasPassed: () => true },
+    sharesInheritances: () => true,
     requeueNotesMax: () => 1,
     incarnationOf: () => 1,
     scheduleFlush: () => due.add(queue),

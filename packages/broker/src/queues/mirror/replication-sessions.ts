@@ -112,6 +112,8 @@ export class ReplicationSessions {
     const { notes } = this.#queue
     const alive = this.#queue.storedRuns()
     const sent = notes.all({ skipsReturns }).map(sureNote)
+    const { inheritedText } = notes.producers
+    if (inheritedText !== '' && this.#host.sharesInheritances()) sent.push([NOTES.inherited, inheritedText])
     writeMirrorOpen(lane.writer, this.#queue, this.#sessionNumbers(node), alive, notes.producers.since, sent)
     lane.scheduleFlush()
   }

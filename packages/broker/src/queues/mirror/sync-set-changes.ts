@@ -5,7 +5,7 @@
  */
 import { type MetadataAccess, PAUSE_MS_MAX } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
-import { isOfGroup, needsMajority, type QueueRecord, replicasMin } from '@warren/model'
+import { isOfGroup, needsMajority, type QueueRecord, replicasMin, wasInSync } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MirroredQueue, MirrorLeaderHost } from './mirrored-queue.ts'
 import type { PeerLateness } from './slow-peers/peer-lateness.ts'
@@ -27,6 +27,7 @@ export class SyncSetChanges {
   readonly #propose: MirrorLeaderHost['propose']
   readonly #changed: () => void
   readonly #lateness: Lateness
+  readonly #mayGrow: () => boolean
   /** LATE-5. The members of the sync set that are not excluded, but had stopped answering at the last tick. */
   #silentCount = 0
   /** LATE-5. The mirrors outside the sync set that cannot replace those members, because their disks still hang. */
@@ -37,13 +38,15 @@ export class SyncSetChanges {
   #shrinking: Map<NodeId, boolean> | undefined = undefined
   #isClosed = false
 
-  /** `changed` is called when the set of awaited mirrors may have changed. */
+  /** `changed` is called when the set of awaited mirrors may have changed. No replica joins unless `mayGrow`. */
   constructor(
     queue: Pick<MirroredQueue, 'uid' | 'epoch' | 'record' | 'lastIndex'>,
     propose: MirrorLeaderHost['propose'],
     changed: () => void,
     lateness: Lateness,
+    mayGrow: () => boolean = () => true,
   ) {
+    this.#mayGrow = mayGrow
     this.#lateness = lateness
     this.#queue = queue
     this.#propose = propose
@@ -132,6 +135,7 @@ export class SyncSetChanges {
       return
     }
 
+    if (!this.#growing.has(node) && !this.#mayGrow()) return
     const growing = this.#growing.get(node) ?? { kind: 'joining', index: this.#queue.lastIndex }
     if (growing.kind !== 'joining') return
     if (this.#growing === NOT_GROWING) this.#growing = new Map()
@@ -202,6 +206,15 @@ export function keepsProgress(record: QueueRecord, mirrorsChangedAt: number, nod
   return (
     record.mirrors.includes(node) && (record.mirrorsChangedAt === mirrorsChangedAt || record.syncSet.includes(node))
   )
+}
+
+/**
+ * MIRROR-9. Whether the queue's mirrors may be so new that other nodes still publish to it as to a queue without mirrors
+ * (PEERSERVER-6). A move can add a node that was in sync a short time ago.
+ */
+export function mayGetUnfenced(record: QueueRecord): boolean {
+  const { syncSet, mirrors, move } = record
+  return syncSet.length === 1 && (move !== undefined || !mirrors.some((node) => wasInSync(record, node)))
 }
 
 /** Failure detection takes up to five seconds, and a promotion about one. Well beyond that, an error is more useful. */

@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import { isLeaderAlone, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate, Lease } from '@warren/resources'
 import type {
   BrowsedPage,
@@ -206,6 +206,14 @@ export class RemoteQueue implements QueueOperations {
   }
 }
 
+/**
+ * Whether the leader of a queue without mirrors may not have applied its own promotion yet, and would refuse a publish
+ * without an epoch. Only a durable queue records that its leader has released the previous one.
+ */
+function mayHaveJustMoved(record: QueueRecord): boolean {
+  return record.durable ? !isLeaderAlone(record) : record.epochs.length > 1
+}
+
 function answered<Value>(
   read: (reader: ByteReader) => Value,
   done: (result: Result<Value, QueueError>) => void,
@@ -296,6 +304,7 @@ export class RemoteQueues {
   }
 
   #resendBufferOf(record: QueueRecord): ResendBuffer | undefined {
-    return isResent(record) ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
+    const isBuffered = isResent(record) || mayHaveJustMoved(record)
+    return isBuffered ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
   }
 }

@@ -158,10 +158,7 @@ export class CauseCheck {
     if (event.cause === 'internalError' || event.cause === 'unreported') return false
     if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
     if (event.cause === 'tooFewReplicas' && awaitsManualSync(host, event.queue)) return true
-    // FORWARD-1. The workloads' operators move a queue again before its former leader has forwarded everything.
-    const hasMovedTwice = vhost === '/' && this.#history.countOf(`newEpoch ${event.queue?.name}`, sinceMs) >= 2
-    const isPublish = event.outcome === 'nack' || event.outcome === 'drop'
-    return hadFault || (event.cause === 'leaderChanged' && isPublish && hasMovedTwice)
+    return hadFault
   }
 }
 

@@ -1,11 +1,12 @@
-/** Plays a load of one shape, and checks that every message reaches every target (SIM-SHAPE-1, SIM-SHAPE-2). */
+/** Plays a load of one shape, and checks that every message reaches every target (SIM-SHAPE-1 to SIM-SHAPE-3). */
 import { EMPTY_TABLE, type PlainTable, plainToTable } from '@warren/codec'
 import { type ExchangeName, type PolicyName, present, type QueueName, type RoutingKey } from '@warren/kernel'
 import type { Command } from '@warren/model'
 import { pauseDisk } from '../../cluster/degraded/degraded-part.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { RECOVERY_MS_MAX, type WaitVhost } from '../waits/wait-vhost.ts'
-import type { LoadShape, Placement, TargetKind } from './load-shape.ts'
+import { LeaderMover } from './leader-mover.ts'
+import type { LeaderMoves, LoadShape, Placement, TargetKind } from './load-shape.ts'
 import { MqttClient } from './mqtt-client.ts'
 import { amqpWithConfirms, connectPublisher, type Publisher } from './publishers.ts'
 
@@ -27,6 +28,7 @@ interface Target {
 
 interface Sender {
   readonly name: string
+  readonly node: SimNode
   readonly publisher: Publisher
   readonly targets: readonly Target[]
   state: 'publishing' | 'published' | 'closing'
@@ -58,7 +60,7 @@ export class LoadProbe {
 
   async run(): Promise<void> {
     const { world, cluster } = this.#vhost
-    const { pause, consumesLater } = this.#shape
+    const { pause, moves, consumesLater } = this.#shape
     world.note('shape', this.#shape, { home: this.#home.id, remote: this.#remote.id })
     cluster.choices.faultlessVhosts.add(this.#vhost.name)
     await this.#declareQueues()
@@ -75,7 +77,8 @@ export class LoadProbe {
     if (pause !== undefined) pauseDisk(world, pausedNode.group, pause.ms)
     for (const sender of senders) this.#publishFrom(0, sender)
     if (pause !== undefined) senders.push(await this.#publishToNewQueue(pausedNode, pause.declaresAfterMs))
-    await this.#expectAll(() => senders.flatMap((sender) => this.#closeWhenConfirmed(sender)))
+    if (moves === undefined) await this.#closeAll(senders)
+    else await this.#moveUntilClosed(senders, moves)
 
     if (consumesLater) this.#consumeQueues()
     await this.#expectAll(() => this.#targets.flatMap(missingMessages))
@@ -84,10 +87,35 @@ export class LoadProbe {
     for (const consumer of this.#consumers) consumer.close()
   }
 
+  #closeAll(senders: readonly Sender[]): Promise<void> {
+    return this.#expectAll(() => senders.flatMap((sender) => this.#closeWhenConfirmed(sender)))
+  }
+
+  async #moveUntilClosed(senders: readonly Sender[], { gapMsMax, restart }: LeaderMoves): Promise<void> {
+    const { world, cluster, nodes } = this.#vhost
+    const loadMs = this.#shape.gapMs * this.#shape.messagesPerPublisher
+    const mover = new LeaderMover(this.#vhost, gapMsMax, 3 * loadMs)
+    if (restart === 'during') world.schedule(world.between(0, loadMs), () => mover.restart(this.#home))
+    await cluster.pass(loadMs)
+
+    if (restart === 'after') {
+      const { node } = present(world.pick(senders))
+      const own = senders.filter((sender) => sender.node === node)
+      await cluster.until('the publishers of a node have closed', RECOVERY_MS_MAX, () =>
+        own.every((sender) => this.#closeWhenConfirmed(sender).length === 0),
+      )
+      mover.restart(node)
+    }
+    await mover.finish(nodes)
+    await this.#closeAll(senders)
+  }
+
   async #declareQueues(): Promise<void> {
     const vhost = this.#vhost
     const queues = this.#targets.filter((target) => !isMqtt(target))
-    const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 3, 'ha-sync-mode': 'automatic' })
+    // Each move takes the former leader out of the sync set for a moment.
+    const minimum = this.#shape.moves !== undefined && vhost.world.chance(0.5) ? { 'min-in-sync': 2 } : {}
+    const definition = JSON.stringify({ 'ha-mode': 'exactly', 'ha-params': 3, 'ha-sync-mode': 'automatic', ...minimum })
     const policy = { name: 'mirrors' as PolicyName, pattern: '^mirrored', applyTo: 'queues', priority: 0, definition }
     if (queues.some(({ kind }) => kind === 'mirrored'))
       await vhost.cluster.commit([{ kind: 'setPolicy', vhost: vhost.name, ...policy }])
@@ -151,8 +179,18 @@ export class LoadProbe {
       this.#fail(
         `SIM-SHAPE-1: ${target.name} has received "${label.slice(0, 80)}", which no client has published to it`,
       )
+    if (this.#shape.moves !== undefined) this.#checkOrder(target, label)
     target.received.add(label)
     this.#vhost.world.schedule(this.#shape.consumerDelayMs, () => this.#isOver || acknowledge())
+  }
+
+  /** No consumer has had a message during the moves, so none may be repeated. */
+  #checkOrder({ name, received }: Target, label: string): void {
+    const [publisher, number] = label.split(':')
+    const previous = `${publisher}:${Number(number) - 1}`
+    if (received.has(label)) this.#fail(`SIM-SHAPE-3: ${name} has stored "${label}" twice`)
+    if (number !== '0' && !received.has(previous))
+      this.#fail(`SIM-SHAPE-3: ${name} has "${label}" before "${previous}"`)
   }
 
   #connectPublishers(): Sender[] {
@@ -160,9 +198,10 @@ export class LoadProbe {
     return this.#shape.publishers.map((kind, index) => {
       const stream = kind === 'stream' ? present(this.#targets.find((target) => target.kind === kind)) : undefined
       const name = `${kind}-publisher-${index}`
-      const node = this.#place(this.#shape.placements.publishers)
+      const placed = this.#place(this.#shape.placements.publishers)
+      const node = placed === this.#home && this.#shape.moves?.restart === 'during' ? this.#remote : placed
       const publisher = connectPublisher(kind, { vhost, node, name, topic: stream?.name ?? TOPIC })
-      return { name, publisher, targets: stream === undefined ? this.#targets : [stream], state: 'publishing' }
+      return { name, node, publisher, targets: stream === undefined ? this.#targets : [stream], state: 'publishing' }
     })
   }
 
@@ -188,7 +227,7 @@ export class LoadProbe {
     const publisher = amqpWithConfirms({ vhost, node, name, topic: NEW_QUEUE }, true)
     await this.#expectAll(() => (publisher.logIn() ? [] : [`${NEW_QUEUE} is not declared`]))
     publisher.publish(NEW_QUEUE)
-    return { name, publisher, targets: [], state: 'published' }
+    return { name, node, publisher, targets: [], state: 'published' }
   }
 
   /** Returns what the publisher still waits for. */

@@ -26,6 +26,15 @@ export interface LoadShape {
   /** Whether the consumers of queues and streams subscribe only after the last publish, and so find a backlog. */
   readonly consumesLater: boolean
   readonly pause: DiskPause | undefined
+  /** Operators move the leaders during the load. The consumers must subscribe later. */
+  readonly moves?: LeaderMoves
+}
+
+export interface LeaderMoves {
+  /** The longest time between two commands. */
+  readonly gapMsMax: number
+  /** A node restarts in order: one without publishers during the load, or one with publishers when they have closed. */
+  readonly restart: 'never' | 'during' | 'after'
 }
 
 /** The disk of one node pauses just before the first publish. */
@@ -72,6 +81,28 @@ const PUBLISHER_MIXES: readonly (readonly PublisherKind[])[] = [
   ['amqp', 'mqtt', 'stomp', 'amqp10', 'stream'],
   ['amqpConfirms', 'mqttQos1', 'amqp', 'mqtt', 'stomp', 'amqp10', 'stream'],
 ]
+
+/** A steady load of all protocols, under which the leaders move. */
+export function drawMovingShape(random: Random): LoadShape {
+  const pick = <const Choice>(choices: readonly Choice[]): Choice => present(choices[random.below(choices.length)])
+  const gapMs = pick([2, 5, 15])
+  const restart = pick(['never', 'never', 'during', 'after'])
+  return {
+    bodyBytes: pick([16, 16, 3_000]),
+    // The publishers send transient messages, which only these types keep whichever node restarts.
+    targets: restart === 'never' ? ['classic', 'mirrored', 'quorum', 'stream'] : ['quorum', 'stream'],
+    publishers: ['amqpConfirms', 'mqttQos1', 'amqp', 'mqtt', 'stomp', 'amqp10', 'stream'],
+    messagesPerPublisher: 16,
+    gapMs,
+    closesAtOnce: false,
+    placements: { leaders: 'spread', publishers: 'spread', consumers: 'home' },
+    prefetch: 1_000,
+    consumerDelayMs: 0,
+    consumesLater: true,
+    pause: undefined,
+    moves: { gapMsMax: gapMs * pick([2, 4]), restart },
+  }
+}
 
 export function drawShape(random: Random): LoadShape {
   const pick = <const Choice>(choices: readonly Choice[]): Choice => present(choices[random.below(choices.length)])

@@ -4,13 +4,14 @@
  *
  * SIM-SHAPE-1 No client receives a nack, is disconnected, or receives a will.
  * SIM-SHAPE-2 Every publish is confirmed if its client waits for that, and reaches every queue, stream and subscriber.
+ * SIM-SHAPE-3 While leaders move, every queue and stream stores each publisher's messages once, and in order.
  */
 import type { MemoryUse } from '@warren/resources'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import { RECOVERY_MS_MAX, type WaitVhost } from '../waits/wait-vhost.ts'
 import { checkFilterChange, drawFilterChange } from './filter-probe.ts'
 import { LoadProbe } from './load-probe.ts'
-import { drawShape, type LoadShape } from './load-shape.ts'
+import { drawMovingShape, drawShape, type LoadShape } from './load-shape.ts'
 
 const FILTER_CHANGE_SHARE = 0.25
 /** The shares of memory at which clients wait. The other shares are stated limits, which a load must stay within. */
@@ -44,6 +45,15 @@ export async function checkShapes(
   const shape = hasAllMembers ? drawn : { ...drawn, pause: undefined }
   await playShape(vhost, shape, budgetScale)
   return { shapes: 1, diskPauses: Number(shape.pause !== undefined), filterChanges: Number(changesFilters) }
+}
+
+/** Plays a load under overlapping moves of its leaders. A restart needs a majority of the other nodes. */
+export async function checkLeaderMoves(vhost: WaitVhost): Promise<void> {
+  const { world, cluster } = vhost
+  await cluster.poll('the earlier faults have ended', RECOVERY_MS_MAX, () => isHealthy(vhost))
+  const hasAllMembers = [...cluster.newestMetadata.members()].every(({ running }) => running)
+  if (hasAllMembers && vhost.nodes.length >= 3)
+    await playShape(vhost, drawMovingShape(world.random), cluster.shapes.budgetScale)
 }
 
 /** Plays the load while all budgets and the shares of `WAITING_USES` are multiplied by `budgetScale`. */

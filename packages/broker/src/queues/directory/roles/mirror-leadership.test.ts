@@ -44,7 +44,12 @@ function lead(changes = {}, { isDraining = false, returnsCount = 0 } = {}) {
   const member = (node) => (node === 'removed' ? undefined : { running: true, incarnation: 2, isDraining })
   const registry = new MirrorRegistry({
     nodeId: A,
-    metadata: { current: { member }, propose },
+    metadata: {
+      current: { member, members: () => [], lineage: 0, appliedIndex: Number.POSITIVE_INFINITY },
+      propose,
+      whenVisible: (done) => done(),
+    },
+    awaitLanes: (_nodes, done) => done(),
     messageLog: {},
     turn: new Turn(time),
     clock: time,

@@ -17,7 +17,14 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsRelease, hasAppliedMirrors, type MetadataEvent, type QueueRecord } from '@warren/model'
+import {
+  awaitsRelease,
+  hasAppliedMirrors,
+  hasCapability,
+  hasCompleteCopy,
+  type MetadataEvent,
+  type QueueRecord,
+} from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
@@ -26,6 +33,7 @@ import type { ExtensionHook } from '../../deduplication/extension-hook.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import { flushSoon } from '../../leader/views/cluster-views.ts'
+import { DeferredSessions } from '../../mirror/deferred-sessions.ts'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
 import type { FormerMembers } from '../../mirror/former-members.ts'
 import { MessageReferences, type OwnPublishes } from '../../mirror/message-references.ts'
@@ -34,6 +42,7 @@ import type { MirrorLane, MirrorLeaderHost } from '../../mirror/mirrored-queue.t
 import { LeaderRounds } from '../../mirror/overload/leader-rounds.ts'
 import { SyncSetProposals } from '../../mirror/overload/sync-set-proposals.ts'
 import { PartedReplicas } from '../../mirror/parted-replicas.ts'
+import { PublishFence } from '../../mirror/publish-fence.ts'
 import type { Replica, ReplicaHost } from '../../mirror/replica.ts'
 import { ReplicaTable } from '../../mirror/replica-table.ts'
 import { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
@@ -101,6 +110,7 @@ interface MirrorRegistryOptions {
   /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
   readonly claimRecovered: (uid: QueueUid) => RecoveredQueue | undefined
   readonly openLane: (node: NodeId) => PeerConnection | undefined
+  readonly awaitLanes: (nodes: readonly NodeId[], done: () => void) => void
   /** A mirror needs a replication session with a queue that is dormant on this node (SLEEP-3). */
   readonly sessionWanted: (uid: QueueUid, mirror: NodeId) => void
 }
@@ -118,6 +128,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly #leaving = new Map<QueueUid, number>()
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   #awaitingSync: Replica[] = []
+  readonly #deferred: DeferredSessions
   readonly #leaders: LeaderRounds
   readonly #sessionLog: SummaryLog
   readonly #leaderHost: Omit<MirrorLeaderHost, 'scheduleFlush'>
@@ -132,6 +143,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.turn = options.turn
     this.nodeId = options.nodeId
     this.replicas = new ReplicaTable(this, options.account)
+    this.#deferred = new DeferredSessions({
+      account: options.account,
+      applyRecord: (...record) => this.#toReplica(...record),
+    })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
     this.slowPeers = new SlowPeers(options)
     this.#leaderHost = {
@@ -144,6 +159,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
+      sharesInheritances: () => hasCapability(options.metadata.current.featureFlags, 'sharedInheritances'),
+      fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
     }
@@ -245,6 +262,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   /** Removes a replica whose messages the caller has taken over. */
   forget(uid: QueueUid): void {
     this.replicas.remove(uid)
+    this.#deferred.drop(uid)
     this.#stopLeaving(uid)
   }
 
@@ -326,6 +344,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#options.publisher.considerMirrors()
     this.#options.publisher.reviewDisk()
     this.partedReplicas.tick()
+    this.#deferred.review(this.#options.metadata.current, this.nodeId)
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
     for (const [uid, untilMs] of this.#leaving) if (untilMs <= nowMs) this.drop(uid)
     for (const replica of this.replicas.allOpen()) if (!replica.hasSession) this.#askForSession(replica.uid)
@@ -363,6 +382,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   closed(node: NodeId): void {
     for (const queue of this.#options.localQueues()) queue.mirrors?.closed(node)
+    this.#deferred.closed(node)
     // Such a replica asks its leader for a new session.
     for (const replica of this.replicas.allOpen()) if (replica.leader === node) replica.hasSession = false
     this.#options.publisher.mirrorWritable(node)
@@ -385,6 +405,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Hot. */
   locate(uid: QueueUid, index: LogIndex): LocatedMessage | undefined {
+    this.#deferred.applyFor(uid, index)
     const position = this.replicas.findOpen(uid)?.positionOf(index)
     if (position === undefined || this.messageLog.damage.has(position)) return undefined
     this.messageLog.locate(position)
@@ -411,6 +432,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     if (isForLeader) {
       const queue = this.#options.localQueue(uid)
       if (queue?.epoch === epoch) this.#toLeader(queue, from, kind, buffer, body)
+      return true
+    }
+    if (this.#deferred.has(uid, from, epoch)) {
+      this.#deferred.add(uid, kind, buffer.subarray(body, end), aheadMs)
       return true
     }
     const replica = this.replicas.findOpen(uid)
@@ -464,6 +489,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const replica = this.hold(record)
     if (epoch < replica.epoch) return true
     replica.aheadMs = aheadMs
+    this.#deferred.drop(uid)
     if (kind === KIND_MIRROR_REQUEUES) {
       const requeues = readMirrorRequeues(buffer, body + 8, end)
       this.turn.scheduler.charge(requeues.notes.length * WORK.note)
@@ -475,7 +501,10 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
-    const have = replica.open(from, epoch, opened)
+    const isDeferred =
+      epoch === replica.epoch && hasCompleteCopy(record, this.nodeId) && replica.wouldGetGap(epoch, alive)
+    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs })
+    const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, session)

@@ -116,7 +116,7 @@ describe('VISIT-6', () => {
 
       const producers = ProducerTable.unpack(replication.producers)
       expect(producers.since).toBe(2)
-      expect(producers.inherited).toEqual(inherited)
+      expect(producers.inherited.at(-1)).toEqual(inherited)
       expect(replication.formerMembers.dormantIndex).toBe(dormantIndex)
     },
   )

@@ -114,7 +114,7 @@ export function dormantAfterPromotion(
   replica: DormantReplica,
   dependencies: DormantDependencies,
 ): DormantQueue | undefined {
-  const { lastIndex, announcedEpoch, epoch } = replica
+  const { lastIndex, announcedEpoch } = replica
   const indexes = replica.indexes()
   const hasTransient = indexes.some((index) => replica.transientPositionOf(index as LogIndex) !== undefined)
   const isBeingConverted = hasTransient && QUEUE_TYPES[record.settings.type].isAlwaysDurable
@@ -133,7 +133,7 @@ export function dormantAfterPromotion(
   const producers = replica.producers === undefined ? undefined : ProducerTable.unpack(replica.producers)
   if (producers !== undefined) {
     producers.since = Math.min(producers.since, record.epoch)
-    producers.inherited = announcedEpoch === epoch ? { epoch, lastIndex } : undefined
+    producers.promote(announcedEpoch, lastIndex)
   }
 
   const formerMembers = new FormerMembers()

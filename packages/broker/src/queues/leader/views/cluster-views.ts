@@ -11,13 +11,19 @@ import type { LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
 
 /** Finds or adds a producer. The mirrors learn of a new one before its first message. */
-export function admitProducer({ notes, mirrors }: LocalQueue, node: NodeId, incarnation: number): Producer {
-  const { producers } = notes
+export function admitProducer(queue: LocalQueue, node: NodeId, incarnation: number): Producer {
+  const { producers } = queue.notes
   const known = producers.find(node, incarnation)
   if (known !== undefined) return known
   const producer = producers.admit(node, incarnation)
-  mirrors?.noted(noteOf(producer))
+  announceProducer(queue, producer)
   return producer
+}
+
+/** Sends the producer's sequences to the mirrors, ahead of its next message. */
+export function announceProducer({ mirrors }: LocalQueue, producer: Producer): void {
+  producer.hasSkipped = false
+  mirrors?.noted(noteOf(producer))
 }
 
 /** Sets a note after all earlier notes and settlements, under an index that the mirrors acknowledge. */
@@ -28,10 +34,6 @@ export function noteInOrder(queue: LocalQueue, [key, text]: Note): void {
 
 export function flushSoon(queue: LocalQueue): void {
   queue.pump.scheduleFlush()
-}
-
-export function remembersIds(queue: LocalQueue): boolean {
-  return queue.admission.idCount > 0
 }
 
 /** Even no_ack deliveries stay unacknowledged until the peer's client has them: see remote-consumer.ts. */

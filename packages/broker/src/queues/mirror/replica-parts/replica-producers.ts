@@ -8,7 +8,7 @@
 
 import type { Epoch } from '@warren/kernel'
 import { ProducerTable } from '@warren/queue'
-import type { Note } from '../../records/notes/note-kinds.ts'
+import { NOTES, type Note } from '../../records/notes/note-kinds.ts'
 import { type QueueNotes, takeProducer } from '../../records/notes/queue-notes.ts'
 import type { MirrorOpen } from '../../records/wire/mirror-codec.ts'
 
@@ -34,6 +34,7 @@ export class ReplicaProducers {
   sessionStarted(epoch: Epoch, opened: Pick<MirrorOpen, 'producersSince' | 'notes'>): void {
     const leaderTable = new ProducerTable(opened.producersSince)
     for (const note of opened.notes) takeProducer(note, leaderTable)
+    leaderTable.inheritedText = opened.notes.findLast(([key]) => key === NOTES.inherited)?.[1] ?? ''
 
     // A new leader may lack a publish that an earlier one accepted, or have it under another index. The log must forget
     // the producers before their messages, because a leader that recovers from the log trusts them (SEQUENCE-1).
@@ -81,9 +82,9 @@ export class ReplicaProducers {
     this.#leaderTable = undefined
   }
 
-  /** True if the table lists every publish that the leader of `epoch` has sent. */
-  isCompleteFor(epoch: Epoch): boolean {
-    return this.#epoch === epoch && this.#leaderTable === undefined
+  /** The epoch of the leader whose publishes the table lists without gaps, as far as they have arrived. Otherwise 0. */
+  get completeEpoch(): number {
+    return this.#leaderTable === undefined ? this.#epoch : NO_EPOCH
   }
 
   forget(isOver: (node: string, incarnation: number) => boolean): void {

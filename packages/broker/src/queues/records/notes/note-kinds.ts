@@ -71,6 +71,8 @@ const UNSYNCED_NOTES = {
   siteChange: 'site-change',
   /** The index up to which messages are exempt from the length limits, after a promotion (standby-notes.ts). */
   exempt: 'exempt',
+  /** Only in the record that starts a replication session, and never stored: `ProducerTable.inheritedText`. */
+  inherited: 'inherited',
   /** Each replica's own: its log may have holes until it is synchronised beyond its end in this epoch (POSITION-7, -8). */
   partial: 'partial',
   /** The epochs and last indexes with which the queue has restarted while a disc node was absent (POSITION-4). */

@@ -180,7 +180,7 @@ describe('a leader that passes its queue on', () => {
     expect(answers).toEqual([false])
   })
 
-  test('nacks a forwarded message if the next leader is replaced too (FORWARD-1)', async () => {
+  test('forwards to a later leader if the next one is replaced too (FORWARD-1)', async () => {
     const opened = await open()
     const { cluster, client, pass } = opened
     await publishUnsafe(opened, 'two', 'three')
@@ -192,11 +192,70 @@ describe('a leader that passes its queue on', () => {
     await cluster.quiet()
     cluster.node('a').metadata.isLagging = false
     await release(opened)
-    expect(shown(await client.all())).toEqual(['basic.nack', 'basic.nack'])
-    expect(await contents(cluster)).toEqual(['two'])
+    expect(shown(await client.all())).toEqual(['ack 2'])
+    expect(await contents(cluster)).toEqual(['two', 'three*'])
   })
 
-  // `c` sends it before it knows of the mirrors, and what follows straight to the next leader.
+  test.each([true, false])(
+    'a mirror that is promoted while it catches up has no gap (confirms: %s) (DEFERRED-1)',
+    async (isConfirming) => {
+      const opened = await open(isConfirming)
+      const { cluster, client, pass } = opened
+      cluster.network.port(a).hold(c)
+      client.publish(1, 'q', 'one', PERSISTENT)
+      await cluster.quiet()
+      cluster.network.port(c).hold(b) // So b does not learn that c lacks the message.
+      pass(b)
+      await cluster.quiet()
+      client.publish(1, 'q', 'two', PERSISTENT)
+      await cluster.quiet()
+
+      pass(c)
+      await cluster.quiet()
+      cluster.network.port(c).release(b)
+      await release(opened)
+
+      expect(shown(await client.all())).toEqual(isConfirming ? ['ack 2'] : [])
+      expect(await contents(cluster)).toEqual(['one*', 'two*'])
+    },
+  )
+
+  test('a mirror that has left the sync set applies its deferred session (DEFERRED-2)', async () => {
+    const { cluster, client, pass } = await open()
+    const [{ uid }] = cluster.node('a').metadata.current.queues(vhost)
+    cluster.network.port(a).hold(c)
+    client.publish(1, 'q', 'one', PERSISTENT)
+    await cluster.quiet()
+    cluster.network.port(c).hold(b)
+    pass(b)
+    client.publish(1, 'q', 'two', PERSISTENT)
+    await cluster.quiet()
+    const { directory } = cluster.node('c').broker
+    expect(directory.replicaSize(uid), 'deferred').toBe(0)
+
+    cluster.node('b').metadata.isLagging = true
+    cluster.shared.commit({ kind: 'shrinkSyncSet', uid, epoch: 2, node: c })
+    await cluster.pass(1000)
+
+    expect(directory.replicaSize(uid)).toBe(1)
+  })
+
+  test('a node that stops waits until the mirrors have the messages of its clients', async () => {
+    const opened = await open(false)
+    const { cluster } = opened
+    await publishUnsafe(opened, 'one', 'two')
+    const done = vi.fn()
+
+    cluster.node('a').broker.directory.awaitReplication(done)
+    await cluster.pass(500)
+    expect(done).not.toHaveBeenCalled()
+
+    await release(opened)
+    await cluster.pass(10)
+    expect(done).toHaveBeenCalledOnce()
+  })
+
+  // `c` sends it before it knows of the mirrors, on a lane that stalls for longer than MIRROR-9 waits, and what follows straight to the next leader.
   test.each([true, false])(
     'puts nothing behind what followed it, unless it were lost (confirms: %s) (FORWARD-3)',
     async (isConfirming) => {
@@ -210,6 +269,7 @@ describe('a leader that passes its queue on', () => {
       const definition = '{"ha-mode":"nodes","ha-params":["rabbit@a","rabbit@b"],"ha-sync-mode":"automatic"}'
       const policy = { name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0, definition } as const
       await cluster.commit({ kind: 'setPolicy', vhost, ...policy })
+      await cluster.pass(6000)
       cluster.node('a').metadata.isLagging = true
       pass(b)
       await cluster.quiet()
@@ -233,12 +293,10 @@ describe('the unsafe messages of a replaced leader', () => {
     isInMemory = true,
     isNumbered = false,
     isDamaged = false,
-    idCount = 0,
     nextEpoch = 3,
     isMirrored = true,
     isAwaited = true,
-    dormantIndex = 0,
-    syncSet = ['a', 'b'],
+    startIndex = 0,
     notes = [] as Note[],
     wrap = (tracker: ConfirmParts) => tracker,
   } = {}) {
@@ -250,13 +308,11 @@ describe('the unsafe messages of a replaced leader', () => {
     source.writeArrived(buffer, 0, WALL_MS - 300)
     const queue = {
       epoch: 2,
-      record: { syncSet },
-      admission: { idCount },
       notes: { startingWith: (prefix: string) => notes.filter(([key]) => key.startsWith(prefix)) },
       mirrors: isMirrored
-        ? { safe: 0, dormantIndex, takeWaiting: (take) => isAwaited && take(1, tracker, 11) }
+        ? { safe: 0, startIndex, takeWaiting: (take) => isAwaited && take(1, tracker, 11) }
         : undefined,
-      forEachStored: (_after, visit) => isStored && visit(1, 100, 0),
+      forEachStored: (after, visit) => isStored && after < 1 && visit(1, 100, 0),
     }
     const messageLog = {
       located: undefined,
@@ -275,18 +331,18 @@ describe('the unsafe messages of a replaced leader', () => {
       events.push(
         message === undefined ? 'unreadable' : `${contentOf(message)}, ${1000 - message.arrivalAt(1000)} ms old`,
       )
-    const resendBuffer = { handOn: send, handOnLater: () => send }
+    const resendBuffer = { handOn: () => send }
     handOn(queue, { epoch: nextEpoch, leader: 'b' }, { of: () => resendBuffer }, messageLog, WALL_MS)
     return { events, state }
   }
 
   test.each([
     ['is forwarded with its age', {}, ['m1, 300 ms old']],
-    ['is not forwarded past an epoch (FORWARD-1)', { nextEpoch: 4 }, []],
+    ['is forwarded past an epoch (FORWARD-1)', { nextEpoch: 4 }, ['m1, 300 ms old']],
+    ['is not forwarded if the queue had it when it opened (FORWARD-6)', { startIndex: 1, isAwaited: false }, []],
     ['is not forwarded if the queue had no mirrors', { isMirrored: false }, []],
     ['is nacked if it is damaged', { isDamaged: true }, ['nack 11']],
     ['is confirmed if it has been consumed', { isStored: false }, ['ack 11']],
-    ['is nacked if it has been consumed, but its id may be unknown', { isStored: false, idCount: 1 }, ['nack 11']],
     [
       'is not confirmed as a duplicate',
       { wrap: (tracker) => new RepeatedPublish(tracker), isStored: false },
@@ -294,14 +350,6 @@ describe('the unsafe messages of a replaced leader', () => {
     ],
   ])('a message %s', (_, facts, expected) => {
     expect(forward(facts).events).toEqual(expected)
-  })
-
-  test.each([
-    ['is not forwarded to a member of the sync set', { isAwaited: false }, []],
-    ['is forwarded to another replica', { isAwaited: false, syncSet: ['a'] }, ['m1, 300 ms old']],
-    ['is forwarded if its publisher waits', {}, ['m1, 300 ms old']],
-  ])('a message from before the queue fell asleep %s (FORWARD-6)', (_, facts, expected) => {
-    expect(forward({ dormantIndex: 1, ...facts }).events).toEqual(expected)
   })
 
   test('a numbered message is not confirmed to its producer, which resends it to the next leader (FORWARD-2)', () => {

@@ -106,6 +106,7 @@ test.each([
       await later()
       expect(cluster.node('a').directory.replica(uid)).toBeUndefined()
       cluster.shared.commit(replicasOn('rabbit@a', 'rabbit@b'))
+      await later() // The deadline of MIRROR-9.
     }
     await later()
     expect(cluster.record('c', uid).syncSet).toEqual([b, a])

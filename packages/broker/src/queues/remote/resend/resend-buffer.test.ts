@@ -99,7 +99,7 @@ function open(declared: object = {}) {
   /** This node becomes the leader. Returns its queue. */
   function lead(epoch = 4) {
     local = scriptedQueue(7, epoch)
-    local.notes.producers.inherited = { epoch: 2, lastIndex: 0 }
+    local.notes.producers.inherited = [{ epoch: 2, lastIndex: 0 }]
     update({ leader: 'a', epoch })
     return local
   }
@@ -388,8 +388,8 @@ describe('the shared limit', () => {
     const { buffer, tracker } = opened
     change(opened)
     opened.publish(1)
-    buffer.handOn(messageOf('m2'), 0, 52, 2, tracker, 2)
-    buffer.handOnLater(2, 0, 53, 2, tracker, 3)(messageOf('m3'))
+    buffer.handOn(2, { flags: PRODUCE_HAD, origin: 52, epoch: 2, tracker, seqNo: 2 })(messageOf('m2'))
+    buffer.handOn(2, { flags: PRODUCE_HAD, origin: 53, epoch: 2, tracker, seqNo: 3 })(messageOf('m3'))
     expect(opened.take()).toEqual(areSent ? [] : ['nack 1', 'nack 2', 'nack 3'])
     expect(opened.sent()).toEqual(areSent ? ['m1', 'm2', 'm3'] : [])
   })
@@ -442,9 +442,13 @@ describe('forwarded messages', () => {
     const { buffer, tracker, records, take, isEmpty } = open()
     const wanted = isConfirmed ? tracker : undefined
     const flags = PRODUCE_HAD | PRODUCE_REDELIVERED | (isConfirmed ? PRODUCE_CONFIRMED : 0)
-    buffer.handOn(messageOf('m1'), PRODUCE_REDELIVERED, 51, 2, wanted, 1)
+    buffer.handOn(2, { flags: PRODUCE_HAD | PRODUCE_REDELIVERED, origin: 51, epoch: 2, tracker: wanted, seqNo: 1 })(
+      messageOf('m1'),
+    )
     expect(records()).toEqual([{ epoch: 3, sequence: 1, firstEpoch: 2, flags, origin: 51, content: 'm1' }])
-    buffer.handOnLater(500, PRODUCE_REDELIVERED, 52, 2, wanted, 2)(messageOf('m2'))
+    buffer.handOn(500, { flags: PRODUCE_HAD | PRODUCE_REDELIVERED, origin: 52, epoch: 2, tracker: wanted, seqNo: 2 })(
+      messageOf('m2'),
+    )
     expect(records()).toEqual([{ epoch: 3, sequence: 2, firstEpoch: 2, flags, origin: 52, content: 'm2' }])
     buffer.settle(3, 1, 2)
     expect([take(), isEmpty()]).toEqual([isConfirmed ? ['ack 1', 'ack 2'] : [], true])
@@ -453,7 +457,7 @@ describe('forwarded messages', () => {
   test('do not return to the queue that forwards them', () => {
     const { buffer, tracker, lead, stepDown, sent, take } = open()
     lead()
-    buffer.handOn(messageOf('m1'), 0, 51, 4, tracker, 1)
+    buffer.handOn(2, { flags: PRODUCE_HAD, origin: 51, epoch: 4, tracker, seqNo: 1 })(messageOf('m1'))
     stepDown()
     expect([take(), sent()]).toEqual([[], ['m1']])
   })
@@ -466,7 +470,9 @@ describe('forwarded messages', () => {
     (_, message, answers, contents) => {
       for (const isLocal of [false, true]) {
         const { buffer, tracker, publish, lead, sent, take } = open()
-        const [first, second] = [1, 2].map((seqNo) => buffer.handOnLater(2, 0, 50 + seqNo, 2, tracker, seqNo))
+        const [first, second] = [1, 2].map((seqNo) =>
+          buffer.handOn(2, { flags: PRODUCE_HAD, origin: 50 + seqNo, epoch: 3, tracker, seqNo }),
+        )
         if (isLocal) lead()
         publish(3)
         second(messageOf('m2'))
@@ -620,7 +626,7 @@ describe('an idle buffer among many (RESEND-6)', () => {
   test('forwards the unsafe messages of a former leader', () => {
     const { buffer, update, tracker, sent } = suspended()
     update({ leader: 'c', epoch: 4 })
-    buffer.handOn(messageOf('unsafe'), 0, 5, 3, tracker, 2)
+    buffer.handOn(2, { flags: PRODUCE_HAD, origin: 5, epoch: 3, tracker, seqNo: 2 })(messageOf('unsafe'))
     expect(sent('c')).toEqual(['unsafe'])
   })
 

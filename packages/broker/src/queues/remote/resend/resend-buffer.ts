@@ -42,12 +42,12 @@ import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../.
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import { admitProducer } from '../../leader/views/cluster-views.ts'
 import { LEADERLESS_MS_MAX } from '../../mirror/sync-set-changes.ts'
-import { PRODUCE_CONFIRMED, PRODUCE_HAD, PRODUCE_NEEDS_QUEUE, writeProduce } from '../../records/wire/resend-codec.ts'
+import { PRODUCE_CONFIRMED, PRODUCE_NEEDS_QUEUE, writeProduce } from '../../records/wire/resend-codec.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
 import { type SharedRecord, UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
 import { eachWaiting, keepWaiting, MAY_WAIT } from './kept-publishes.ts'
-import type { ResendHost, VhostPart } from './resend-host.ts'
+import type { ForwardedPublish, ResendHost, VhostPart } from './resend-host.ts'
 import type { Target } from './resend-target.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
@@ -125,6 +125,10 @@ export class ResendBuffer implements GateWaiter {
   }
   get isUnsent(): boolean {
     return this.#cursor < this.#unconfirmed.next
+  }
+  /** Whether a reachable leader has yet to answer a publish. */
+  get awaitsAnswers(): boolean {
+    return this.#target !== undefined && !this.#unconfirmed.isEmpty
   }
   /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
@@ -209,43 +213,10 @@ export class ResendBuffer implements GateWaiter {
   }
 
   /**
-   * Forwards a message that had the index `origin` while this node led the queue in `epoch`, and that the next leader
-   * may lack. It counts as first sent in that epoch.
+   * Reserves the place of a forwarded message of about `bytes`. Call the returned function with the message once it is in
+   * memory, or with undefined if it is unreadable.
    */
-  handOn(
-    message: MessageRef,
-    flags: number,
-    origin: number,
-    epoch: number,
-    tracker: ConfirmParts | undefined,
-    seqNo: number,
-  ): void {
-    if (this.#isSuspended) this.retarget()
-    if (!this.takesPublishes) {
-      this.#refuse(tracker, seqNo)
-      return
-    }
-    const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
-    this.#resendBuffers.reserve(
-      this.#vhostPart,
-      this.#unconfirmed.add(message, flags | confirmed | PRODUCE_HAD, tracker, seqNo, this.#resendBuffers.time.nowMs),
-    )
-    this.#unconfirmed.setOrigin(origin, epoch)
-    if (this.#target?.kind === 'peer') this.pump()
-  }
-
-  /**
-   * As `handOn`, for a paged-out message of about `bytes`. Call the returned function with the message once it has been
-   * read, or with undefined if it is unreadable.
-   */
-  handOnLater(
-    bytes: number,
-    flags: number,
-    origin: number,
-    epoch: number,
-    tracker: ConfirmParts | undefined,
-    seqNo: number,
-  ): (message: MessageRef | undefined) => void {
+  handOn(bytes: number, { flags, origin, epoch, tracker, seqNo }: ForwardedPublish): (message?: MessageRef) => void {
     if (this.#isSuspended) this.retarget()
     if (!this.takesPublishes) {
       this.#refuse(tracker, seqNo)
@@ -253,17 +224,15 @@ export class ResendBuffer implements GateWaiter {
     }
     const unconfirmed = this.#unconfirmed
     const sequence = unconfirmed.next
-    const confirmed = tracker === undefined ? 0 : PRODUCE_CONFIRMED
+    const allFlags = flags | (tracker === undefined ? MAY_WAIT : PRODUCE_CONFIRMED)
     const { nowMs } = this.#resendBuffers.time
-    this.#resendBuffers.reserve(
-      this.#vhostPart,
-      unconfirmed.addPagedOut(bytes, flags | confirmed | PRODUCE_HAD, tracker, seqNo, nowMs),
-    )
+    this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.addPagedOut(bytes, allFlags, tracker, seqNo, nowMs))
     unconfirmed.setOrigin(origin, epoch)
+    const target = this.#target // A local one is the queue that this node is about to close.
     return (message) => {
       if (message === undefined) this.#settle(sequence, sequence + 1, this.#failure('messageDamaged'))
       else this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.fill(sequence, message))
-      if (this.#cursor === sequence) this.pump()
+      if (this.#cursor === sequence && (target?.kind === 'peer' || this.#target !== target)) this.pump()
     }
   }
 

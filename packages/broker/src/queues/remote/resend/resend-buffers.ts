@@ -88,6 +88,10 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
   get isFilling(): boolean {
     return this.#bufferedBytes > this.#bufferedBytesMax / 4
   }
+  /** Whether a reachable leader has yet to answer a publish. A suspended buffer is empty. */
+  get awaitsAnswers(): boolean {
+    return this.#active.values().some((resendBuffer) => resendBuffer.awaitsAnswers)
+  }
   /** The most bytes that a fan-out sends after the leader has stopped this node's publishers. */
   get afterStopBytesMax(): number {
     return AFTER_STOP_BYTES_MAX * this.account.node.budgetScale

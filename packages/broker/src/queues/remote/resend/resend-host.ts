@@ -1,6 +1,7 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Log, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
 import type { Account } from '@warren/resources'
+import type { ConfirmParts } from '../../../confirm-parts.ts'
 import type { TurnTime } from '../../../turn.ts'
 import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
@@ -8,6 +9,17 @@ import type { PeerConnection } from '../peers/peer-connection.ts'
 import type { SlabPool } from '../peers/unconfirmed-publishes.ts'
 import type { WaitingPublishes } from '../waiting/waiting-publishes.ts'
 import type { WakeWindows } from './wake-windows.ts'
+
+/** A publish that this node has accepted while it led the queue, and that the next leader may lack. */
+export interface ForwardedPublish {
+  /** As in resend-codec.ts. */
+  readonly flags: number
+  /** The message's index, and the epoch of this node, which counts as that of the first send. */
+  readonly origin: number
+  readonly epoch: number
+  readonly tracker: ConfirmParts | undefined
+  readonly seqNo: number
+}
 
 /** One vhost's part of all buffers. */
 export interface VhostPart<Member> {

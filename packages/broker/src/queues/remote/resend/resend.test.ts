@@ -289,7 +289,7 @@ describe('publishes of another node to a mirrored queue', () => {
     cluster.network.port(c).hold(a)
     await publish(client, 'one')
     await cluster.commit({ kind: 'setPolicy', ...policyOf({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' }) })
-    await cluster.pass(1000)
+    await cluster.pass(6000) // The deadline of MIRROR-9.
     for (const to of [b, a]) {
       await cluster.commit({ kind: 'transferLeader', uid: uidOf(cluster), to })
       await cluster.pass(1000)

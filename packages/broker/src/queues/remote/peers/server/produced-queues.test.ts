@@ -90,7 +90,7 @@ test('a received batch is not retained', () => {
 
 test('a forwarded message is enqueued only if the queue lacks its former index', () => {
   const { enqueued, publisher, served, receive, sent } = open()
-  served.queue.notes.producers.inherited = { epoch: 2, lastIndex: 50 }
+  served.queue.notes.producers.inherited = [{ epoch: 2, lastIndex: 50 }]
   receive(1, { origin: 50 })
   receive(2, { origin: 51 })
   publisher.report()

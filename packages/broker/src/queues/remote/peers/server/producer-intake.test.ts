@@ -1,3 +1,4 @@
+import { EPOCH_INDEXES } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { scriptedPublisher, scriptedQueue } from '../../../../../test-support/scripted-leader.ts'
 import { messageOf } from '../../../../../test-support/wire-records.ts'
@@ -13,21 +14,30 @@ import { ProducerIntake } from './producer-intake.ts'
 function open() {
   const events: string[] = []
   const queue = scriptedQueue(7, 3)
-  queue.notes.producers.inherited = { epoch: 2, lastIndex: 50 }
+  queue.notes.producers.inherited = [{ epoch: 2, lastIndex: 50 }]
   const producer = queue.notes.producers.admit('b', 1)
   for (const sequence of [1, 3]) producer.take(sequence, false)
   const publisher = scriptedPublisher(events)
-  const answer = (sequence: number, failure?: object) =>
+  const causes: string[] = []
+  const answer = (sequence: number, failure?: { cause: string }) => {
     events.push(`${failure === undefined ? 'ack' : 'nack'} ${sequence}`)
+    if (failure !== undefined) causes.push(failure.cause)
+  }
   const intake = new ProducerIntake({ queue, producer, publisher, answer })
-  function take({ sequence = 4, firstEpoch = 3, flags = 0, origin = 0, isPersistent = true } = {}): void {
+  function take({
+    sequence = 4,
+    firstEpoch = 3,
+    flags = PRODUCE_CONFIRMED,
+    origin = 0,
+    isPersistent = true,
+  } = {}): void {
     intake.take(sequence, firstEpoch, flags, origin, messageOf('m', isPersistent))
   }
-  return { events, queue, producer, publisher, intake, take }
+  return { events, causes, queue, producer, publisher, intake, take }
 }
 
-const FORWARDED = { firstEpoch: 2, flags: PRODUCE_HAD, origin: 51 }
-const LATE = { ...FORWARDED, flags: PRODUCE_HAD | PRODUCE_LATE }
+const FORWARDED = { firstEpoch: 2, flags: PRODUCE_CONFIRMED | PRODUCE_HAD, origin: 51 }
+const LATE = { ...FORWARDED, flags: PRODUCE_CONFIRMED | PRODUCE_HAD | PRODUCE_LATE }
 
 test.each([
   ['is new', {}, ['m', 'ack 4']],
@@ -36,9 +46,13 @@ test.each([
   ['the queue has skipped', { sequence: 2 }, ['nack 2']],
   ['was first sent before the queue knew its producers', { firstEpoch: 1 }, ['nack 4']],
   ['the previous leader forwards', FORWARDED, ['m', 'ack 4']],
-  ['the previous leader has delivered', { ...FORWARDED, flags: PRODUCE_HAD | PRODUCE_REDELIVERED }, ['m*', 'ack 4']],
+  [
+    'the previous leader has delivered',
+    { ...FORWARDED, flags: PRODUCE_CONFIRMED | PRODUCE_HAD | PRODUCE_REDELIVERED },
+    ['m*', 'ack 4'],
+  ],
   ['the previous leader has replicated (FORWARD-1)', { ...FORWARDED, origin: 50 }, ['ack 4']],
-  ['an earlier leader forwards (FORWARD-1)', { ...FORWARDED, firstEpoch: 1 }, ['nack 4']],
+  ['a leader from before a gap forwards (FORWARD-1)', { ...FORWARDED, firstEpoch: 1 }, ['nack 4']],
   ['is forwarded too late (FORWARD-3)', LATE, ['nack 4']],
   ['is forwarded too late, but was replicated (FORWARD-3)', { ...LATE, origin: 50 }, ['ack 4']],
 ])('a publish that %s is enqueued at most once, and answered once', (_, publish, expected) => {
@@ -111,10 +125,66 @@ test.each([
 
 test('a last index beyond the ranges of the previous epoch confirms no forwarded message (FORWARD-5)', () => {
   const { events, queue, publisher, take } = open()
-  queue.notes.producers.inherited = { epoch: 2, lastIndex: 3 * 2 ** 32 + 1 }
+  queue.notes.producers.inherited = [{ epoch: 2, lastIndex: 3 * 2 ** 32 + 1 }]
 
   take(FORWARDED)
   publisher.report()
 
   expect(events).toEqual(['nack 4'])
 })
+
+test.each([
+  [50, ['ack 4']],
+  [51, ['m*', 'ack 4']],
+])('the leader before the previous one forwards index %i (FORWARD-1)', (origin, expected) => {
+  const { events, queue, publisher, take } = open()
+  queue.notes.producers.inheritedText = `1 50 2 ${2 * EPOCH_INDEXES + 9}`
+
+  take({ ...FORWARDED, firstEpoch: 1, origin })
+  publisher.report()
+
+  expect(events).toEqual(expected)
+})
+
+const UNKNOWN_FORWARD = { firstEpoch: 1, flags: PRODUCE_HAD, origin: EPOCH_INDEXES + 1 }
+
+test.each([
+  ['was first sent before a restart', { firstEpoch: 1 }, ['m*', 'ack 4']],
+  ['the queue may lack', { sequence: 2 }, ['m*', 'ack 2']],
+  ['a leader from before a gap forwards', UNKNOWN_FORWARD, ['m*', 'ack 4']],
+  ['the queue holds under its former index', { ...UNKNOWN_FORWARD, origin: EPOCH_INDEXES + 2 }, ['ack 4']],
+  ['an older version forwards from its inherited backlog', { ...UNKNOWN_FORWARD, origin: 7 }, ['ack 4']],
+])('a publish without a confirm that %s is not dropped', (_, publish, expected) => {
+  const { events, queue, publisher, take } = open()
+  queue.holds = (index) => index === EPOCH_INDEXES + 2
+
+  take({ flags: 0, ...publish })
+  publisher.report()
+
+  expect(events).toEqual(expected)
+})
+
+test.each([0, PRODUCE_CONFIRMED])('a publish that a full queue has refused stays refused (flags: %i)', (flags) => {
+  const { events, causes, queue, take } = open()
+  queue.record.settings.overflow = 'reject-publish'
+
+  take({ sequence: 2, firstEpoch: 2, flags })
+
+  expect(events).toEqual(['nack 2'])
+  expect(causes).toEqual(['maxLength'])
+})
+
+test.each(['duplicate', 'discarded'])(
+  'a %s publish leaves the mirrors no gap in the sequences (SEQUENCE-1)',
+  (verdict) => {
+    const { queue, take } = open()
+    const notes: string[] = []
+    Object.assign(queue, { mirrors: { noted: ([, text]) => notes.push(text) }, verdict })
+    take({ sequence: 4 })
+    queue.verdict = { isNacked: false }
+
+    for (const sequence of [5, 6]) take({ sequence })
+
+    expect(notes, 'the number, the highest sequence, and the runs').toEqual(['1 4 1 1 3 4'])
+  },
+)

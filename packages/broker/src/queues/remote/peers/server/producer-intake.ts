@@ -2,15 +2,18 @@
  * The leader's end of one producer's publishes to one queue, in one epoch. It enqueues new publishes, skips those that
  * the queue already had, and confirms each when it is safe. A replaced leader answers nothing, because the producer
  * resends to the next leader.
+ *
+ * After a failure the leader may not know whether it has a publish (SEQUENCE-3). A publisher with confirms then gets a
+ * nack, and decides for itself. A publish without a confirm is enqueued as redelivered: repeated rather than lost.
  */
-import { assert, type MessageRef } from '@warren/kernel'
-import { endOfEpoch } from '@warren/model'
+import { assert, type LogIndex, type MessageRef } from '@warren/kernel'
+import { endOfEpoch, epochOfIndex, mayRefuse } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts, PartFailure } from '../../../../confirm-parts.ts'
 import type { LocalParts } from '../../../leader/confirms/local-parts.ts'
 import type { LocalPublisher } from '../../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../../leader/local-queue.ts'
-import { refusalOf } from '../../../leader/views/cluster-views.ts'
+import { announceProducer, refusalOf } from '../../../leader/views/cluster-views.ts'
 import {
   PRODUCE_CONFIRMED,
   PRODUCE_HAD,
@@ -52,23 +55,25 @@ export class ProducerIntake implements ConfirmParts {
   take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageRef): void {
     const { queue } = this
     const { isPersistent } = message
+    const producer = this.#producer
     const fate = this.#fateOf(sequence, firstEpoch, flags, origin)
     if (fate === 'taken') {
-      this.#producer.take(sequence, isPersistent && queue.isDurable)
+      producer.skip(sequence, isPersistent && queue.isDurable)
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
+    const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const isLate = (flags & PRODUCE_LATE) !== 0 // hand-on.ts, FORWARD-3
-    if (fate === 'unknown' || isLate) {
-      this.#answer(sequence, { cause: 'leaderChanged', queue: queue.record })
+    if (fate === 'refused' || (fate === 'unknown' && isConfirmed) || isLate) {
+      this.#answer(sequence, { cause: fate === 'refused' ? 'maxLength' : 'leaderChanged', queue: queue.record })
       return
     }
 
-    const isConfirmed = (flags & PRODUCE_CONFIRMED) !== 0
     const { serial } = message
     const admitted = queue.admit(message, isConfirmed)
     assert(message.serial === serial, 'REFERENCE-2: the admission of a publish does not replace its content')
     if (admitted === 'duplicate' || admitted === 'discarded') {
+      producer.skip(sequence, false)
       this.#await(sequence, this.#publisher.repeat(queue, isPersistent))
       return
     }
@@ -79,9 +84,9 @@ export class ProducerIntake implements ConfirmParts {
     const { isNacked } = admitted
     // An earlier leader may have delivered the message before any mirror had it. If that leader forwards the message
     // itself, it says whether it did.
-    const isHad = (flags & PRODUCE_HAD) !== 0
-    const wasDelivered = isHad ? (flags & PRODUCE_REDELIVERED) !== 0 : firstEpoch < queue.epoch
-    const producer = this.#producer
+    const firstUnreportedEpoch = (flags & PRODUCE_HAD) === 0 ? firstEpoch : firstEpoch + 1
+    const wasDelivered = (flags & PRODUCE_REDELIVERED) !== 0 || firstUnreportedEpoch < queue.epoch || fate === 'unknown'
+    if (producer.hasSkipped) announceProducer(queue, producer)
     const parts = this.#publisher.produce(admitted, producer, sequence, message, wasDelivered)
     // The answer comes after the message is written, because a local producer then reuses the message's memory.
     if (isNacked) this.#answer(sequence, { cause: 'maxLength', queue: queue.record })
@@ -94,22 +99,39 @@ export class ProducerIntake implements ConfirmParts {
     this.#parts.await(this, sequence, parts)
   }
 
-  #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate {
+  /** `refused`: a leader has refused the publish, and has accepted later ones. */
+  #fateOf(sequence: number, firstEpoch: number, flags: number, origin: number): SequenceFate | 'refused' {
     const { producers } = this.queue.notes
-    const fate = this.#producer.fateOf(sequence)
-    if (fate !== 'new') return fate
-    if ((flags & PRODUCE_HAD) !== 0) return this.#fateOfIndex(firstEpoch, origin)
-    return firstEpoch < producers.since ? 'unknown' : 'new'
+    const bySequence = this.#producer.fateOf(sequence)
+    if (bySequence === 'taken') return bySequence
+
+    const byOrigin = (flags & PRODUCE_HAD) === 0 ? undefined : this.#fateOfIndex(firstEpoch, origin, flags)
+    if (byOrigin === 'taken') return byOrigin
+    if (bySequence === 'unknown') return this.#wasRefused(sequence, firstEpoch) ? 'refused' : 'unknown'
+    return byOrigin ?? (firstEpoch < producers.since ? 'unknown' : 'new')
   }
 
-  /**
-   * An index beyond the epoch's ranges may be an earlier leader's, and does not show that this leader has the message.
-   */
-  #fateOfIndex(epoch: number, index: number): SequenceFate {
+  /** If no leader since the first send had a gap in its messages, only a refusal leaves a gap in the sequences. */
+  #wasRefused(sequence: number, firstEpoch: number): boolean {
+    const { notes, epoch, record } = this.queue
+    const hadNoGap = firstEpoch === epoch || notes.producers.inheritanceOf(firstEpoch) !== undefined
+    return hadNoGap && mayRefuse(record.settings) && this.#producer.isInGap(sequence)
+  }
+
+  /** FORWARD-1. The fate of a message that had `index` when the leader of `epoch` was replaced. */
+  #fateOfIndex(epoch: number, index: number, flags: number): SequenceFate {
     const { notes, record } = this.queue
-    const fate = notes.producers.fateOfIndex(epoch, index)
-    const isOfThatEpoch = (notes.producers.inherited?.lastIndex ?? 0) < endOfEpoch(record, epoch).max
-    return fate === 'taken' && !isOfThatEpoch ? 'unknown' : fate
+    const inherited = notes.producers.inheritanceOf(epoch)
+    if (inherited !== undefined) {
+      // FORWARD-5: an index beyond the epoch's ranges may be an earlier leader's.
+      const isOfThatEpoch = inherited.lastIndex < endOfEpoch(record, epoch).max
+      if (index > inherited.lastIndex) return 'new'
+      return isOfThatEpoch ? 'taken' : 'unknown'
+    }
+
+    // Avoid the repetitions that are evident. A leader of 0.7.0 also forwards its whole inherited backlog.
+    const isRepeated = this.queue.holds(index as LogIndex) || epochOfIndex(record, index) < epoch
+    return isRepeated && (flags & PRODUCE_CONFIRMED) === 0 ? 'taken' : 'unknown'
   }
 
   /** The queue has a new leader, or the producer's session has ended. */

@@ -1,0 +1,114 @@
+/**
+ * Keeps the replicas that may be promoted without gaps while they catch up with a new leader. Such a replica may lack the
+ * last messages that the new leader has of the previous one, and the new leader sends those while it already sends new
+ * messages. If it were promoted with a gap, it could neither tell which resent publishes it has, nor keep their order.
+ *
+ * DEFERRED-1 Such a replica reports its messages at once, but applies the session's records only when the missing messages
+ * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
+ * DEFERRED-2 The records are applied earlier if their memory is refused, if the replica can no longer be promoted, or if a
+ * consumer needs one of their messages. They are dropped if their session has ended.
+ */
+import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+
+import { hasCompleteCopy, type Metadata } from '@warren/model'
+import { type Account, BodyCopies, type Lease } from '@warren/resources'
+import { KIND_MIRROR_SLICE_END, type MirrorOpen } from '../records/wire/mirror-codec.ts'
+import type { Replica } from './replica.ts'
+
+/** The heap memory of a record besides its bytes. */
+const RECORD_BYTES = 320
+
+interface SessionStart {
+  readonly replica: Replica
+  readonly leader: NodeId
+  readonly epoch: Epoch
+  readonly opened: MirrorOpen
+  /** As in `Replica`. */
+  readonly aheadMs: number
+}
+
+interface DeferredSession extends SessionStart {
+  readonly records: { readonly kind: number; readonly body: Buffer; readonly aheadMs: number }[]
+  readonly lease: Lease
+}
+
+interface DeferredSessionsOptions {
+  readonly account: Account
+  /** Applies a record of the replica's current session. The range has no header. */
+  readonly applyRecord: (replica: Replica, kind: number, buffer: Buffer, start: number, end: number) => void
+}
+
+export class DeferredSessions {
+  readonly #options: DeferredSessionsOptions
+  readonly #copies = new BodyCopies()
+  readonly #sessions = new Map<QueueUid, DeferredSession>()
+
+  constructor(options: DeferredSessionsOptions) {
+    this.#options = options
+  }
+
+  /** Hot. Whether a record of that leader belongs to a deferred session. */
+  has(uid: QueueUid, leader: NodeId, epoch: Epoch): boolean {
+    const session = this.#sessions.size === 0 ? undefined : this.#sessions.get(uid)
+    return session?.leader === leader && session.epoch === epoch
+  }
+
+  /** The queue must have no deferred session. */
+  begin(start: SessionStart): void {
+    const { uid, vhost } = start.replica
+    const lease = this.#options.account.ofVhost(vhost).lease('replica')
+    this.#sessions.set(uid, { ...start, records: [], lease })
+  }
+
+  /** Copies a record for which `has` is true. */
+  add(uid: QueueUid, kind: number, body: Buffer, aheadMs: number): void {
+    const session = this.#sessions.get(uid)
+    if (session === undefined) return
+
+    const { records, lease } = session
+    records.push({ kind, body: this.#copies.of(body), aheadMs })
+    const refusal = lease.resize(lease.bytes + body.length + RECORD_BYTES)
+    if (kind === KIND_MIRROR_SLICE_END || refusal !== undefined) this.#apply(uid)
+  }
+
+  /** Hot. A delivery refers to this message of the replica. */
+  applyFor(uid: QueueUid, index: LogIndex): void {
+    if (this.#sessions.size > 0 && this.#sessions.get(uid)?.replica.holds(index) === false) this.#apply(uid)
+  }
+
+  /** Starts the session, and applies its records so far. */
+  #apply(uid: QueueUid): void {
+    const session = this.#sessions.get(uid)
+    if (session === undefined) return
+    this.drop(uid)
+    const { replica, leader, epoch, opened, records } = session
+    if (replica.epoch !== epoch) return // The leader has been replaced (REPLICA-2).
+
+    replica.aheadMs = session.aheadMs
+    replica.open(leader, epoch, opened)
+    for (const { kind, body, aheadMs } of records) {
+      if (replica.leader === undefined) return // A record has ended the session (REFERENCE-3).
+      replica.aheadMs = aheadMs
+      this.#options.applyRecord(replica, kind, body, 0, body.length)
+    }
+  }
+
+  drop(uid: QueueUid): void {
+    this.#sessions.get(uid)?.lease.release()
+    this.#sessions.delete(uid)
+  }
+
+  /** The lane to the node has closed. */
+  closed(node: NodeId): void {
+    for (const [uid, { leader }] of this.#sessions) if (leader === node) this.drop(uid)
+  }
+
+  /** Called periodically. `node` is this node. */
+  review(metadata: Metadata, node: NodeId): void {
+    for (const [uid, { epoch }] of this.#sessions) {
+      const record = metadata.queueByUid(uid)
+      if (record?.epoch !== epoch) this.drop(uid)
+      else if (!hasCompleteCopy(record, node)) this.#apply(uid)
+    }
+  }
+}

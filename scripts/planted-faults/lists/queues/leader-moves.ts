@@ -1,0 +1,26 @@
+/** Faults that make planned moves of a leader nack, drop, repeat or reorder publishes. */
+import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
+
+const QUEUES = 'packages/broker/src/queues'
+const MOVES_TEST = 'packages/sim/src/rules/leader-moves.test.ts'
+
+export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('moves', 'packages/queue/src/mirror/producer-table.ts', MOVES_TEST, {
+    'knows-only-the-previous-leader': ['.slice(-INHERITANCES_MAX)', '.slice(-1)', 'FORWARD-1'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
+    'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(epoch, alive)', 'false', 'DEFERRED-1'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, MOVES_TEST, {
+    'refuses-below-min-in-sync': ['this.awaitsFormerLeader && isEarly', 'false', 'MIRROR-6'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/directory/queue-maintenance.test.ts`, {
+    'overtakes-publishes-without-an-epoch': ['!mayGetUnfenced(record)', 'true', 'MIRROR-9'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/remote/remote-queue.ts`, `${QUEUES}/directory/queue-maintenance.test.ts`, {
+    'publishes-ahead-of-the-new-leader': [' || mayHaveJustMoved(record)', ''],
+  }),
+  ...faultsIn('moves', `${QUEUES}/directory/await-replication.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
+    'stops-before-the-replication': ['unreplicated.length > 0', 'false'],
+  }),
+]
