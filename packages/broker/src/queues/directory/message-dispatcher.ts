@@ -138,7 +138,7 @@ export class MessageDispatcher {
    * Calls `tracker.expect(seqNo, parts)` first, and then settles the parts, possibly during this call. A publish
    * without targets is confirmed. A target that is unavailable or full misses the message and fails the publish, but the
    * other targets still get the message (decision 0007). A message that `mayWait` reaches an unavailable target later,
-   * and that part is settled as in `deferPart`.
+   * and only a tracker's `deferred` learns the outcome of that part.
    *
    * Returns a shut gate if the publisher must stop reading until it opens (`FlowGate.wait`). The message was still
    * accepted (TRANSIT-1). The gate of an overload takes precedence over that of an outage.
@@ -168,9 +168,7 @@ export class MessageDispatcher {
 
     // Write the local copy.
     const { local, awaited, clientCount, resendCount } = sorted
-    // As in `deferPart`. Without a tracker the message only waits.
-    if (awaited !== undefined && tracker !== undefined && tracker.deferred === undefined)
-      local.addRefusal({ cause: 'leaderUnreachable', queue: awaited[0]?.record })
+    // A message that waits has not failed, and its client ignores the outcome or gets it later (`deferred`).
     const backlogGate = awaited === undefined ? undefined : this.waiting.add(awaited, message, tracker?.deferred)
     const { failure, memoryGate, wakeGate } = local
     const publisher = this.#publisher
