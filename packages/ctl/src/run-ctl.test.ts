@@ -482,6 +482,11 @@ test('version is the bare number and needs no node', async () => {
     expect(await ctl(argv)).toMatchObject({ exitCode: 0, out: '9.9.9\n', asked: undefined })
 })
 
+test('encryption is required unless --allow-unencrypted is given', async () => {
+  expect((await ctl(['ping'])).asked.encryption).toBe('required')
+  expect((await ctl(['ping', '--allow-unencrypted'])).asked.encryption).toBe('preferred')
+})
+
 test('TLS that does not fit is a diagnosis with the options to use', async () => {
   const failure: ControlFailure = { kind: 'tlsMismatch', host: 'hare', port: 25672, text: 'the node requires TLS' }
   const { exitCode, err } = await ctl(['status'], { failure, rows: [] })

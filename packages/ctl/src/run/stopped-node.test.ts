@@ -48,6 +48,7 @@ function ctl(...argv: readonly string[]): Promise<CapturedRun> {
     },
     findNode: async (name) => ok({ name, host: name, port: 25672, source: 'default', tlsHost: name }),
     executeControl: async ({ address, request }) => {
+      if (address.host === 'rabbit@old') return fail({ kind: 'tlsMismatch', host: 'old', port: 25672, text: '' })
       if (request.command === 'formation_state') return ok({ running: running.includes(address.host) })
       return fail(failure)
     },
@@ -115,6 +116,8 @@ test('forget_cluster_node --offline is for disc nodes, members, and while all ot
   }
   expect(await offline()).toMatchObject(refused)
   running = []
+  node = { ...node, others: ['rabbit@b:25672', 'rabbit@old'] }
+  expect(await offline(), 'a member that cannot encrypt may be running').toMatchObject(refused)
   node = { name: 'rabbit@a', role: 'ram', others: ['rabbit@b:25672'], lacksMetadata: false }
   expect(await offline()).toMatchObject(refused)
   expect((await ctl('force_boot')).exitCode).toBe(69)
