@@ -59,7 +59,7 @@ const benchmark = Object.hasOwn(BENCHMARKS, name) ? BENCHMARKS[name] : undefined
 if (name === 'list') console.log(list)
 else if (benchmark === undefined) stop(list)
 else {
-  const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|arguments|help)\b/.test(word))
+  const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|encryption|arguments|help)\b/.test(word))
   const comparesRabbitmq =
     ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
     process.argv.includes('--rabbitmq')

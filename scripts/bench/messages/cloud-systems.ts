@@ -30,6 +30,15 @@ export async function startCloudVersion({ name, programs }: Version, nodes: 1 | 
   return warrenOf(name, cluster, nodes)
 }
 
+/** Two clusters of three nodes without any delay: the first encrypts the traffic between its nodes, and the second does not. */
+export async function startEncryptionSystems(): Promise<System[]> {
+  const refusal = namespacesRefusal()
+  if (refusal !== undefined) stop(`--encryption is not available: ${refusal}`)
+  const start = async (name: string, settings: readonly string[]): Promise<System> =>
+    warrenOf(name, await NetworkCluster.start({ count: 3, settings }), 3)
+  return [await start('Warren', []), await start('Warren, unencrypted', ['cluster.encryption = false'])]
+}
+
 export async function startCloudRabbitmq(nodes: 1 | 3): Promise<System> {
   const hardware = temporaryHardware()
   const cluster = await NetworkedNodes.make(nodes, (number, { namespaces, folder }) => {

@@ -4,7 +4,13 @@
 import { residentMib } from '@warren/testkit/nodes'
 import { rabbitmqInstalled } from '@warren/testkit/rabbitmq'
 import { exitOnSignals, readFlags, stop, wholeNumber } from '../../command-line.ts'
-import { CLOUD_USAGE, requireCloud, startCloudRabbitmq, startCloudVersion } from './cloud-systems.ts'
+import {
+  CLOUD_USAGE,
+  requireCloud,
+  startCloudRabbitmq,
+  startCloudVersion,
+  startEncryptionSystems,
+} from './cloud-systems.ts'
 import { connectIdleClients } from './idle-clients.ts'
 import { AGAINST_USAGE, ARGUMENTS, startVersion, startWithArguments, THIS_VERSION, versionsOf } from './own-systems.ts'
 import { report, type Series } from './report.ts'
@@ -33,6 +39,7 @@ The peer is RabbitMQ 4.2, or the release whose sbin folder COMPARED_RABBITMQ nam
   --alone           no other broker
 ${AGAINST_USAGE}
   --tls             both brokers with and without TLS (one node)
+  --encryption      nodes in network namespaces, with and without encryption between them (three nodes; Linux, root)
   --watched         a node that is monitored every 5 s, and one that is not (one node)
   --arguments KIND  a queue with and without ${Object.keys(ARGUMENTS).join(', ')} (one node)`
 
@@ -48,6 +55,7 @@ const values = readFlags(USAGE, {
   alone: { type: 'boolean', default: false },
   watched: { type: 'boolean', default: false },
   tls: { type: 'boolean', default: false },
+  encryption: { type: 'boolean', default: false },
   against: { type: 'string' },
   arguments: { type: 'string' },
 })
@@ -62,13 +70,17 @@ const sharesNodes = values.tls || queueArguments !== undefined
 if (values.together && sharesNodes) stop('--together needs two separate brokers: omit --tls and --arguments.')
 if (values.cloud && (sharesNodes || values.watched))
   stop('--cloud cannot be combined with --tls, --arguments or --watched.')
+if (values.encryption && (sharesNodes || values.watched || values.cloud || values.against !== undefined))
+  stop('--encryption cannot be combined with --tls, --arguments, --watched, --cloud or --against.')
 if (values.cloud) requireCloud()
-const needsNoRabbitmq = values.alone || values.watched || values.against !== undefined || queueArguments !== undefined
+const needsNoRabbitmq =
+  values.alone || values.watched || values.encryption || values.against !== undefined || queueArguments !== undefined
 if (!needsNoRabbitmq && !rabbitmqInstalled()) console.error('RabbitMQ is not installed: measuring Warren alone')
 const versions = [THIS_VERSION, ...(values.against === undefined ? [] : versionsOf(values.against))]
 
 exitOnSignals()
-for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as const)) {
+const sizes = ([1, 3] as const).filter((nodes) => (nodes === 1 ? !values.encryption : !values.watched && !sharesNodes))
+for (const nodes of sizes) {
   const rows = SCENARIOS.filter(
     // The minimal client has no TLS.
     (each) => each.nodes === nodes && only.includes(each.name) && !(values.tls && each.isBareClient),
@@ -89,6 +101,7 @@ for (const nodes of values.watched || sharesNodes ? ([1] as const) : ([1, 3] as 
 /** The first system is compared with the others. */
 async function startSystems(nodes: 1 | 3): Promise<System[]> {
   if (queueArguments !== undefined) return startWithArguments(queueArguments)
+  if (values.encryption) return startEncryptionSystems()
   if (values.tls) return startTlsSystems(!values.alone && rabbitmqInstalled())
   const systems = values.watched ? [await startWatchedWarren()] : []
   for (const version of versions) systems.push(await (values.cloud ? startCloudVersion : startVersion)(version, nodes))
@@ -123,8 +136,8 @@ async function runScenario(scenario: Scenario, systems: readonly System[], allSe
     runs.reverse()
   }
   for (const { system, series } of runs) {
-    const sizes = system.processIds().map((id) => (id === undefined ? '-' : residentMib(id).toFixed(0)))
-    series.residentMib = sizes.join('+')
+    const resident = system.processIds().map((id) => (id === undefined ? '-' : residentMib(id).toFixed(0)))
+    series.residentMib = resident.join('+')
   }
   for (const disconnect of disconnects) await disconnect()
 }
