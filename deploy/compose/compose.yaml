@@ -1,4 +1,5 @@
 # Three nodes behind HAProxy, with AMQP on local port 5672 and the HTTP API on 15672. Run in the clone:
+#   echo "WARREN_COOKIE=$(openssl rand -hex 16)" > deploy/compose/.env
 #   docker compose -f deploy/compose/compose.yaml up
 name: warren
 
@@ -8,7 +9,7 @@ x-node: &node
   pull_policy: never
   environment:
     # The shared secret of the nodes. It grants full access to the cluster.
-    RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:-only-for-trying-it-out}
+    RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:?set it to a random secret in the file .env beside compose.yaml}
     RABBITMQ_DEFAULT_USER: ${WARREN_USER:-guest}
     RABBITMQ_DEFAULT_PASS: ${WARREN_PASSWORD:-guest}
   restart: unless-stopped

@@ -1,11 +1,12 @@
 # A primary and a standby site of one node each, behind HAProxy with AMQP on local port 5672. The consoles are on
 # 15672 (east) and 15673 (west). See packages/docs/standby-site.md. Run in the clone:
+#   echo "WARREN_COOKIE=$(openssl rand -hex 16)" > deploy/compose/standby/.env
 #   docker compose -f deploy/compose/standby/compose.yaml up
 name: warren-sites
 
 x-environment: &environment
   # The shared secret of the nodes of both sites. It grants full access to the cluster.
-  RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:-only-for-trying-it-out}
+  RABBITMQ_ERLANG_COOKIE: ${WARREN_COOKIE:?set it to a random secret in the file .env beside compose.yaml}
   RABBITMQ_DEFAULT_USER: ${WARREN_USER:-guest}
   RABBITMQ_DEFAULT_PASS: ${WARREN_PASSWORD:-guest}
 
