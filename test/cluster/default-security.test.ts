@@ -1,6 +1,6 @@
 // What other machines see of nodes with default settings. Each node has a network namespace of its own.
 import { execFileSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { connect as connectTls } from 'node:tls'
@@ -148,4 +148,27 @@ test('a node joins the previous release only if unencrypted connections are allo
   const allowed = await start(changed(joining, { flags: ['--config', config] }))
   await allowed.join(old)
   expect((await clusterStatus(old)).running).toHaveLength(2)
+})
+
+test("with the image's defaults, guest and anonymous clients connect only from a private address", async (context) => {
+  skipWithoutNamespaces(context)
+  const { nodes, namespaces, folder } = await twoNodes()
+  const run = (number: number, ...command: string[]): string => {
+    const [program, ...rest] = [...namespaces.launcher(number), ...command]
+    return execFileSync(program, rest, { encoding: 'utf8' }).trim()
+  }
+  for (const number of [1, 2]) run(number, 'ip', 'address', 'add', `10.0.0.${number}/24`, 'dev', 'cluster')
+  const config = join(folder, 'image.conf')
+  cpSync(join(import.meta.dirname, '../../deploy/container/rabbitmq/conf.d/10-defaults.conf'), config)
+  await start(changed(nodes[0], { flags: ['--config', config, '--mqtt-port', '1883', ...nodes[0].options.flags] }))
+
+  // Prints the status of an HTTP request as guest, and the return code for an MQTT client without credentials.
+  const client = `const host = process.argv[1]
+    const { status } = await fetch('http://' + host + ':${HTTP_PORT}/api/users', { headers: { authorization: 'Basic ' + btoa('guest:guest') } })
+    const socket = net.connect(1883, host)
+    socket.write(Buffer.from('100c00044d515454040200000000', 'hex'))
+    socket.once('data', (connack) => { console.log(status + ' ' + connack[3]); process.exit() })`
+  expect(run(2, process.execPath, '-e', client, '10.0.0.1')).toBe('200 0')
+  // The host name stands for an address of the range for benchmarks, which is not private.
+  expect(run(2, process.execPath, '-e', client, namespaces.hostName(1))).toMatch(/^401 [45]$/)
 })

@@ -96,7 +96,7 @@ export class AuthChain {
       }
       const principal = principalOf(answer)
       const isRefusedByAddress = this.#authenticator.isRefusedByAddress(answer.name, attempt.peerHost)
-      if (isRefusedByAddress) done(fail({ kind: 'loopbackOnly', user: answer.name }))
+      if (isRefusedByAddress) done(fail(this.#authenticator.addressError(answer.name)))
       else if (authz.length > 0) this.#authorize(principal, authz, attempt, done)
       else done(ok(principal))
     })

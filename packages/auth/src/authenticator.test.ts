@@ -18,6 +18,23 @@ test.each([
   expect(authenticatorOf().admit(topology(), user, host)).toMatchObject(expected)
 })
 
+const PRIVATE =
+  `127.0.0.1 10.0.0.1 ::ffff:172.17.0.1 172.16.0.0 172.31.255.255 192.168.65.1 100.64.0.1 100.127.0.1 169.254.1.2
+  fc00::1 fd12:3456::1 fe80::1%eth0`.split(/\s+/)
+const PUBLIC =
+  `${REMOTE} ::ffff:${REMOTE} 110.0.0.1 172.15.0.1 172.32.0.1 192.169.0.1 100.63.0.1 100.128.0.1 2001:db8::1 fd::1
+  fec0::1 64:ff9b::10.0.0.1 10.0.0.1.example.org unknown`.split(/\s+/)
+
+test('a user who is limited to private addresses is admitted from exactly those, and never through a proxy', () => {
+  const authenticator = new Authenticator({ loopbackUsers: ['guest', 'al'], privateAddressUsers: ['guest'] })
+  const admit = (user, host) => authenticator.admit(topology(), user, host)
+
+  expect([...PRIVATE, ...PUBLIC, ''].filter((host) => admit('guest', host).ok)).toEqual(PRIVATE)
+  expect(admit('al', '10.0.0.1').ok, 'another loopback user').toBe(false)
+  expect(authenticator.refuseIfProxied(admit('guest', '10.0.0.1'), true).ok, 'through a proxy').toBe(false)
+  expect(loginErrorText('PLAIN', admit('guest', REMOTE).error)).toContain('via localhost or from a private address')
+})
+
 test('a user without a password hash cannot log in with any password', () => {
   expect(authenticatorOf().login(topology(), CREDENTIALS, REMOTE)).toEqual(fail({ kind: 'wrongPassword', user: 'al' }))
 })

@@ -27,6 +27,7 @@ import { type BackendLists, backendListsOf, uses, usesAnywhere } from './login/b
 import { type HTTP_BACKEND_SETTINGS, type HttpBackendConfig, httpBackendOf } from './login/http-settings.ts'
 import { type LDAP_SETTINGS, type LdapConfig, ldapOf } from './login/ldap-settings.ts'
 import { type CertificateName, certificateNameOf, type LOGIN_SETTINGS, mechanismsOf } from './login/login-settings.ts'
+import { type RestrictedUsers, restrictedUsersOf } from './login/loopback-users.ts'
 import { type OAUTH2_SETTINGS, type Oauth2Config, oauth2Of } from './login/oauth2-settings.ts'
 import {
   type SINGLE_SIGN_ON_SETTINGS,
@@ -95,6 +96,7 @@ export interface Config
   extends Omit<SettingValues, Derived>,
     BackendLists,
     ResourceLimits,
+    RestrictedUsers,
     TlsPorts,
     LogConfig,
     PluginState,
@@ -117,7 +119,6 @@ export interface Config
   readonly amqpSocketPaths: readonly string[]
   /** 0 picks a free port. */
   readonly clusterPort: number
-  readonly loopbackUsers: readonly string[]
   readonly httpBackend: HttpBackendConfig
   readonly oauth2: Oauth2Config
   /** Undefined: the console asks for a user name and password. */
@@ -213,7 +214,6 @@ const CLUSTER_PORT_OFFSET = 20_000
 const PORT_MAX = 65_535
 /** The size of `sun_path`, without the final zero. A longer path would be truncated. */
 const SOCKET_PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
-const GUEST = 'guest'
 
 /** Adds conflicts between settings to `findings`. */
 export function assembleConfig(values: SettingValues, dependencies: Dependencies, findings: Findings): Config {
@@ -244,7 +244,6 @@ export function assembleConfig(values: SettingValues, dependencies: Dependencies
     amqpListeners: Object.freeze(amqpListeners),
     amqpSocketPaths: Object.freeze(socketPaths(values, absolute, problems)),
     clusterPort: values.clusterPort ?? clusterPortBeside(amqpListeners, problems),
-    loopbackUsers: Object.freeze(namesOf(values.loopbackUsers) ?? [GUEST]),
     preLoginLimits: Object.freeze({
       inAll: values.unauthenticatedMax,
       perAddress: values.unauthenticatedPerAddressMax,
@@ -317,15 +316,20 @@ export function dataDirectoryOf(values: SettingValues, ownHost: string): string 
   return values.dataDirectory ?? `.warren/${nodeNameOf(values, ownHost)}`
 }
 
-/** The TLS ports, the metrics address, inter-node encryption, and the listeners and settings of the protocol plugins. */
+/** The ports, who can reach them and how, and the settings of the protocol plugins. */
 function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDependencies) {
   const notices: string[] = []
   const tls = { ...given, notices }
   const { plugins, pluginsFile, pluginRefusals, tlsPort, httpsPort } = dependencies
   const pluginListeners = pluginListenersOf(values, tls)
   const hasPluginListener = pluginListeners.some(({ usesClientTls }) => usesClientTls)
+  const tlsPorts = tlsPortsOf(values, {
+    ...tls,
+    hasPluginListener,
+    fromVariables: { clients: tlsPort, http: httpsPort },
+  })
   return {
-    ...tlsPortsOf(values, { ...tls, hasPluginListener, fromVariables: { clients: tlsPort, http: httpsPort } }),
+    ...tlsPorts,
     plugins,
     pluginsFile,
     pluginRefusals,
@@ -335,6 +339,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDe
     certificateClientId: certificateClientIdOf(values),
     metricsHost: metricsHostOf(values, dependencies, notices),
     encryptsInterNode: encryptsInterNode(values, notices),
+    ...restrictedUsersOf(values.loopbackUsers, values.httpPort !== 'none' || tlsPorts.https !== undefined, notices),
     notices,
   }
 }

@@ -21,7 +21,9 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     channel_max: config.channelMax,
     max_message_size: config.messageBytesMax,
     handshake_timeout: config.handshakeTimeoutMs,
-    loopback_users: config.loopbackUsers,
+    loopback_users: config.loopbackUsers.map((user) =>
+      config.privateAddressUsers.includes(user) ? `${user} = private` : user,
+    ),
     default_user: config.defaultUser,
     default_vhost: config.defaultVhost,
     'cluster_formation.target_cluster_size_hint': config.targetClusterSize,

@@ -97,7 +97,7 @@ function locateFiles(
   const hasServiceFiles = service !== undefined && command.hasServiceFlag && configFlag === undefined
   const configFiles = hasServiceFiles
     ? [...serviceMainFiles(service, located.main, sources, findings), ...additional]
-    : inReadingOrder(located.main, additional)
+    : inReadingOrder(located.main, additional, sources)
   return { variables, variablesFile, environment, located, configFiles }
 }
 

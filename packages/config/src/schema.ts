@@ -15,6 +15,7 @@ import { BACKEND_SETTINGS } from './login/backend-settings.ts'
 import { HTTP_BACKEND_SETTINGS } from './login/http-settings.ts'
 import { LDAP_SETTINGS } from './login/ldap-settings.ts'
 import { LOGIN_SETTINGS } from './login/login-settings.ts'
+import { LOOPBACK_USERS } from './login/loopback-users.ts'
 import { OAUTH2_SETTINGS } from './login/oauth2-settings.ts'
 import { PROXY_SETTINGS } from './login/proxy-settings.ts'
 import { SINGLE_SIGN_ON_SETTINGS } from './login/single-sign-on-settings.ts'
@@ -282,18 +283,7 @@ const PROTOCOL_SETTINGS = {
     default: RABBITMQ_VERSION,
     text: "The RabbitMQ version that the node reports to clients, some of which enable features by product name and version. With `none` it reports Warren's own name and version.",
   }),
-  loopbackUsers: family({
-    key: 'loopback_users',
-    memberName: 'user',
-    // RabbitMQ takes any word, and restricts the user only for `true`. A typo must not open a user to the network.
-    type: BOOLEAN,
-    typeOf: (user) => ({
-      ...BOOLEAN,
-      nearest: (word) => (/^(?:none|no|0)$/i.test(word) ? false : user === 'guest' ? undefined : true),
-    }),
-    defaultText: 'guest',
-    text: 'Users who can connect only over a loopback interface. `loopback_users.guest = false` or `loopback_users = none` lets guest connect from any address.',
-  }),
+  loopbackUsers: LOOPBACK_USERS,
 }
 
 const CLUSTER_SETTINGS = {

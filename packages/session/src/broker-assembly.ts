@@ -183,7 +183,8 @@ function loginServices(
   options: BrokerOptions,
 ): Pick<BrokerContext, 'authenticator' | 'failedLogins' | 'logins' | 'apiLogins'> {
   const { metadata, timers, hash, config } = options
-  const authenticator = new Authenticator({ hash, clock: options.clock, loopbackUsers: config.loopbackUsers })
+  const { loopbackUsers, privateAddressUsers } = config
+  const authenticator = new Authenticator({ hash, clock: options.clock, loopbackUsers, privateAddressUsers })
   const failover = { timers, withinMs: config.loginFailoverMs }
   const chainOf = (steps: readonly BackendStep[] | undefined): AuthChain | undefined =>
     steps && new AuthChain(authenticator, metadata, steps, failover)

@@ -200,10 +200,10 @@ export class ClientLogin {
       )
       return
     }
-    const { counters, clock, config } = this.#broker
+    const { authenticator, counters, clock, config } = this.#broker
     const user = login.value.name
     if (this.#transport.isRelayed === true && config.loopbackUsers.includes(user)) {
-      const reason = loginErrorText(this.mechanism, { kind: 'loopbackOnly', user })
+      const reason = loginErrorText(this.mechanism, authenticator.addressError(user))
       this.#refuseLogin(
         user,
         `${reason}, not through an HTTP proxy or from a page whose origin is not in allow_origins`,

@@ -26,7 +26,7 @@ async function checkDefaults(engine: Engine): Promise<void> {
   const url = container.getAmqpUrl()
   await publish(url)
   assert.equal(await countMessages(url), MESSAGES)
-  assert.match(await logOf(engine, container.getId()), /guest can log in from any host/)
+  assert.match(await logOf(engine, container.getId()), /guest can log in from private addresses/)
 
   // The module for Java declares objects and enables plugins with these commands.
   await exec(container, 'rabbitmqadmin', 'declare', 'exchange', 'name=events', 'type=topic')

@@ -6,6 +6,7 @@ import { config, warnings } from '../../test-support/config-fixture.ts'
 import { findConfigFile, withNodeVariables } from './config-directory.ts'
 
 const IMAGE = { WARREN_CONFIG_DIR: '/etc/rabbitmq' }
+const ONLY_LOOPBACK = { loopbackUsers: ['guest'], privateAddressUsers: [] }
 const DEFAULTS = readFileSync(
   new URL('../../../../deploy/container/rabbitmq/conf.d/10-defaults.conf', import.meta.url),
   'utf8',
@@ -57,16 +58,35 @@ test('the directory needs no main file', () => {
 
 test("a file with the former name of the image's defaults overrides them", () => {
   const files = { '/etc/rabbitmq/conf.d/10-defaults.conf': DEFAULTS }
-  expect(config({ files, environment: IMAGE }).loopbackUsers).toEqual([])
+  expect(config({ files, environment: IMAGE }).privateAddressUsers).toEqual(['guest'])
   const former = { ...files, '/etc/rabbitmq/conf.d/10-container.conf': 'loopback_users.guest = true' }
-  expect(config({ files: former, environment: IMAGE }).loopbackUsers).toEqual(['guest'])
+  expect(config({ files: former, environment: IMAGE })).toMatchObject(ONLY_LOOPBACK)
 })
 
 test("the image's defaults do not open guest against a main file in another directory", () => {
   const files = { '/etc/rabbitmq/conf.d/10-defaults.conf': DEFAULTS, '/srv/own.conf': 'loopback_users.guest = true' }
   const environment = { ...IMAGE, RABBITMQ_CONFIG_FILE: '/srv/own.conf' }
-  expect(config({ files, environment }).loopbackUsers).toEqual(['guest'])
-  expect(config({ files: { ...files, '/srv/own.conf': '' }, environment }).loopbackUsers).toEqual([])
+  expect(config({ files, environment })).toMatchObject(ONLY_LOOPBACK)
+  expect(config({ files: { ...files, '/srv/own.conf': '' }, environment }).privateAddressUsers).toEqual(['guest'])
+})
+
+test.each(['loopback_users.guest = false', 'loopback_users = none'])("%s lifts the image's limit on guest", (line) => {
+  for (const file of ['/etc/rabbitmq/rabbitmq.conf', '/etc/rabbitmq/conf.d/20-own.conf']) {
+    const files = { '/etc/rabbitmq/conf.d/10-defaults.conf': DEFAULTS, [file]: line }
+    expect(config({ files, environment: IMAGE }).loopbackUsers, file).toEqual([])
+  }
+})
+
+test("the main file overrides the image's defaults, but not an operator's file of the same name", () => {
+  const load = (defaults) => {
+    const files = {
+      '/etc/rabbitmq/conf.d/10-defaults.conf': defaults,
+      '/etc/rabbitmq/rabbitmq.conf': 'loopback_users.guest = true',
+    }
+    return config({ files, environment: IMAGE })
+  }
+  expect(load(DEFAULTS)).toMatchObject(ONLY_LOOPBACK)
+  expect(load('loopback_users.guest = false').loopbackUsers).toEqual([])
 })
 
 test('a main file that another one hides is reported', () => {

@@ -27,6 +27,7 @@ interface ConfigLocations {
 const MAIN_EXTENSIONS = ['.config', '.conf']
 /** The file with which the container image lets guest connect from other hosts. */
 const IMAGE_DEFAULTS = '10-defaults.conf'
+const IMAGE_GUEST_LINE = /^loopback_users\.guest = private$/m
 
 /** `given`: the value of `--config`. */
 export function findConfigFiles(given: string | undefined, sources: FileSources): ConfigLocations {
@@ -71,11 +72,22 @@ export function findConfigFiles(given: string | undefined, sources: FileSources)
   }
 }
 
-/** Later files override earlier ones. The image's defaults do not override a main file in another directory. */
-export function inReadingOrder(main: string | undefined, additional: readonly string[]): readonly string[] {
+/**
+ * Later files override earlier ones, so `conf.d` overrides the main file, as in RabbitMQ. The image's limit on guest is only a
+ * default, and so is any file of that name beside a main file in another directory.
+ */
+export function inReadingOrder(
+  main: string | undefined,
+  additional: readonly string[],
+  sources: FileSources,
+): readonly string[] {
   if (main === undefined) return additional
+  const limitsGuest = (file: string): boolean => {
+    const text = sources.readFile(resolve(sources.workingDirectory, file))
+    return text.ok && IMAGE_GUEST_LINE.test(text.value)
+  }
   const isOverridden = (file: string): boolean =>
-    basename(file) === IMAGE_DEFAULTS && dirname(dirname(file)) !== dirname(main)
+    basename(file) === IMAGE_DEFAULTS && (dirname(dirname(file)) !== dirname(main) || limitsGuest(file))
   return [...additional.filter(isOverridden), main, ...additional.filter((file) => !isOverridden(file))]
 }
 

@@ -46,7 +46,9 @@ export async function authenticate(
   }
   if (login.error.kind === 'loopbackOnly')
     throw notAuthorised('User can only log in via localhost').explained({
-      text: 'This user can only sign in from localhost.',
+      text: login.error.allowsPrivateAddresses
+        ? 'This user can only sign in from a private address, and not through a proxy.'
+        : 'This user can only sign in from localhost.',
     })
   throw new HttpError(401, { error: 'not_authorized', reason: 'Login failed' }, CHALLENGE).explained({
     text: 'Incorrect username or password.',

@@ -236,7 +236,14 @@ async function openEndpoint(
 
 type SetupConfig = Pick<
   Config,
-  'loopbackUsers' | 'nodeName' | 'backends' | 'apiBackends' | 'defaultPassword' | 'definitionsFile' | 'httpAnswers'
+  | 'loopbackUsers'
+  | 'privateAddressUsers'
+  | 'nodeName'
+  | 'backends'
+  | 'apiBackends'
+  | 'defaultPassword'
+  | 'definitionsFile'
+  | 'httpAnswers'
 >
 
 const GUEST_PASSWORD = 'guest'
@@ -263,7 +270,12 @@ function invite(
   const shownHost = host.includes(':') ? `[${host}]` : host
   const path = `${config.httpAnswers.pathPrefix}${SETUP_PATH}?key=${setupLink.key}`
   const link = `${port.protocol}://${shownHost}:${port.port}${path}`
-  if (config.loopbackUsers.includes('guest'))
+  if (config.privateAddressUsers.includes('guest'))
+    log.warn(
+      'guest can log in from private addresses with the default password: use this one-time link within 30 minutes to create another administrator',
+      { link },
+    )
+  else if (config.loopbackUsers.includes('guest'))
     log.info(
       'guest can log in only from localhost: use this one-time link within 30 minutes to create an administrator',
       { link },

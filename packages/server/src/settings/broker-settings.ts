@@ -16,6 +16,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     loginFailoverMs: loginFailoverMs(config),
     messageBytesMax: config.messageBytesMax,
     loopbackUsers: config.loopbackUsers,
+    privateAddressUsers: config.privateAddressUsers,
     queueMasterLocator: config.queueMasterLocator,
     defaultQueueType: config.defaultQueueType,
     consumerTimeoutMs: config.consumerTimeoutMs,

@@ -40,6 +40,8 @@ export interface BrokerConfig {
   readonly unfinishedBytesMax: number
   /** Users who may log in over a loopback address only. */
   readonly loopbackUsers: readonly string[]
+  /** Those of `loopbackUsers` who may also connect from a private address. */
+  readonly privateAddressUsers: readonly string[]
   /** Prefetch of consumers on a channel without basic.qos; 0 is no limit. */
   readonly defaultConsumerPrefetch: number
   /** Whether `defaultConsumerPrefetch` limits the whole channel rather than each consumer. */
@@ -106,6 +108,7 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   messageBytesMax: 134_217_728,
   unfinishedBytesMax: 268_435_456,
   loopbackUsers: Object.freeze(['guest']),
+  privateAddressUsers: Object.freeze([]),
   defaultConsumerPrefetch: 0,
   isDefaultPrefetchGlobal: false,
   allowsGlobalQos: true,
