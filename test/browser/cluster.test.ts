@@ -67,7 +67,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const message = { routing_key: 'late', properties: {}, payload: 'x', payload_encoding: 'string' }
     await console.api('PUT', 'queues/%2F/late', { durable: true })
     await console.api('POST', 'exchanges/%2F/amq.default/publish', message)
-    await console.api('PUT', 'policies/%2F/late', { pattern: '^late$', definition: { 'ha-mode': 'all' } })
+    const definition = { 'ha-mode': 'all', 'ha-sync-mode': 'manual' }
+    await console.api('PUT', 'policies/%2F/late', { pattern: '^late$', definition })
     const { page, close } = await visit(base)
     try {
       await signIn(page, base, { hash: '#/queues/%2F/late' })

@@ -134,7 +134,7 @@ test.each([3, 2])(
 
 test('an old disk restores the backlog of a pair that has promoted an empty mirror (WIPED-5)', async () => {
   const [first, second] = await listedNodes(2)
-  await startWithMessage({ 'ha-mode': 'all', 'ha-promote-on-shutdown': 'always' })
+  await startWithMessage({ 'ha-mode': 'all', 'ha-sync-mode': 'manual', 'ha-promote-on-shutdown': 'always' })
   await first.stop()
   const remount = await startUnmounted(first)
   await second.stop()

@@ -172,6 +172,7 @@ export {
   standbySourcesOf,
   standbysOf,
 } from './standby/standby-replicas.ts'
+export { isCopyPaused, syncsAutomatically } from './state/automatic-copies.ts'
 export { performAll } from './state/decision.ts'
 export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'

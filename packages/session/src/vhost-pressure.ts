@@ -52,6 +52,8 @@ interface VhostPressureDependencies {
 }
 
 export class VhostPressure {
+  /** The margin of PRESSURE-1 at the last sample. */
+  diskMarginBytes = DISK_MARGIN_BYTES_MIN
   readonly #dependencies: VhostPressureDependencies
   readonly #raised: Record<AlarmKind, Map<string, RaisedVhostAlarm>> = { memory: new Map(), disk: new Map() }
   /** The vhosts that cause a shortage, including those without an alarm (PRESSURE-5). */
@@ -91,8 +93,8 @@ export class VhostPressure {
   /** As `sampleMemory`. */
   sampleDisk(headroomBytes: number): boolean {
     const uses = this.#greatestUses('disk')
-    const marginBytes = Math.max(DISK_MARGIN_BYTES_MIN, (uses[0]?.bytes ?? 0) * DISK_MARGIN_PART)
-    return this.#update('disk', uses, headroomBytes, marginBytes)
+    this.diskMarginBytes = Math.max(DISK_MARGIN_BYTES_MIN, (uses[0]?.bytes ?? 0) * DISK_MARGIN_PART)
+    return this.#update('disk', uses, headroomBytes, this.diskMarginBytes)
   }
 
   /** Blocks the publishers of the vhosts for which this node or another has an alarm, and unblocks the others. */

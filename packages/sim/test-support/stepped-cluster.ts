@@ -187,6 +187,14 @@ export class SteppedCluster {
   }
 
   /** Commits a command, and lets every node that does not lag apply it. */
+  /** The node reports to its peers that these alarms are near. */
+  async setNearAlarms(name: string, ...resources: SimNode['nearAlarms']): Promise<void> {
+    const node = this.#simNode(name)
+    node.nearAlarms = resources
+    node.service?.sendVitals()
+    await this.pass(PASS_STEP_MS)
+  }
+
   async commit(command: Command): Promise<void> {
     this.shared.commit(command)
     await this.quiet()

@@ -88,12 +88,21 @@ export class HealthWatch implements OwnDisk {
     const fault = faultOf(report)
     // A demoted node is late while it catches up, which is not the fault of its link.
     const isOnlyLate = fault === NO_FAULT && !isDemoted && report !== undefined && this.#isLate(node)
+    const nearAlarms = this.#nearAlarmsOf(node)
     return {
       ...(isOnlyLate ? causeOfLateness(report) : fault),
       isDemoted,
+      ...(nearAlarms.length > 0 && { nearAlarms }),
       syncMs: report?.syncMs ?? 0,
       oldestWriteMs: report?.oldestWriteMs ?? 0,
     }
+  }
+
+  /** A node of 0.7.0 reports only the alarms that it has raised. */
+  #nearAlarmsOf(node: NodeId): readonly ('memory' | 'disk')[] {
+    const { self, ownVitals, vitals } = this.#host
+    const { alarms = [], nearAlarms = [] } = (node === self.id ? ownVitals() : vitals(node)) ?? {}
+    return (['memory', 'disk'] as const).filter((kind) => alarms.includes(kind) || nearAlarms.includes(kind))
   }
 
   /** The voters that show the node's fault to be its own. Empty if it has none, or they are too few (HEALTH-1). */

@@ -74,6 +74,8 @@ export interface PeerVitals {
   /** The number of client connections. */
   readonly connections: number
   readonly alarms: readonly Alarm[]
+  /** The resources whose alarms are too near for automatic copies to the node (AUTOCOPY-2). Absent if there are none. */
+  readonly nearAlarms?: readonly Alarm[] | undefined
   /** Absent if there are none. */
   readonly vhostAlarms?: readonly VhostAlarm[] | undefined
   /** The last block that the node's message log has synced in this incarnation (PEERLOG-1). */
@@ -85,7 +87,7 @@ export interface PeerVitals {
 }
 
 /** The vitals that the application supplies. */
-export type OwnVitals = Pick<PeerVitals, 'connections' | 'alarms' | 'vhostAlarms' | 'syncedBlock'>
+export type OwnVitals = Pick<PeerVitals, 'connections' | 'alarms' | 'nearAlarms' | 'vhostAlarms' | 'syncedBlock'>
 
 /** A heartbeat includes the sender's address, because a receiver whose replica lags may not know the sender yet. */
 export interface Heartbeat extends PeerAddress, PeerVitals {

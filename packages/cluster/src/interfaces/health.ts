@@ -82,4 +82,6 @@ export interface MemberHealth extends Pick<HealthReport, 'syncMs' | 'oldestWrite
   readonly part: 'disk' | 'cpu' | 'link' | undefined
   /** Whether the other nodes have taken over its leaders. This outlasts the fault (HEALTH-4). */
   readonly isDemoted: boolean
+  /** The resources whose alarms are raised or near (AUTOCOPY-2). Absent if there are none. */
+  readonly nearAlarms?: readonly ('memory' | 'disk')[]
 }

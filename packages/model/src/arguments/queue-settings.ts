@@ -268,7 +268,7 @@ function mirroringSettings(policy: PolicyDefinition): MirroringSettings | undefi
   if (places === undefined) return undefined
   return {
     ...places,
-    syncMode: policy['ha-sync-mode'] ?? 'manual',
+    syncMode: policy['ha-sync-mode'],
     syncBatchSize: policy['ha-sync-batch-size'] ?? SYNC_BATCH_SIZE,
     promoteOnShutdown: policy['ha-promote-on-shutdown'] ?? 'when-synced',
     // RabbitMQ's default is `always`, which gives confirmed messages away.

@@ -61,8 +61,9 @@ type QueueOverflow = 'drop-head' | 'reject-publish' | 'reject-publish-dlx'
 export type MirroringSettings = MirrorPlaces & {
   /**
    * `automatic` synchronises a new mirror at once. With `manual` it is in sync once all older messages are consumed.
+   * Undefined if the policy does not say: see `syncsAutomatically`.
    */
-  readonly syncMode: 'manual' | 'automatic'
+  readonly syncMode: 'manual' | 'automatic' | undefined
   /** In messages. */
   readonly syncBatchSize: number
   /** Whether a mirror outside the sync set may be promoted when the leader is stopped, and when it fails. */

@@ -24,7 +24,7 @@ type Placement = { readonly [List in (typeof NODE_LISTS)[number]]?: string } & {
   readonly name?: string
   readonly policy?: Readonly<Record<string, unknown>>
   readonly arguments?: PlainTable
-} & Partial<Pick<QueueRecord, 'leader' | 'move' | 'state' | 'isForming' | 'exclusiveOwner'>>
+} & Partial<Pick<QueueRecord, 'leader' | 'move' | 'state' | 'isForming' | 'isGrowing' | 'exclusiveOwner'>>
 
 /** By default the members are a to e, and a leads the queue without mirrors. */
 export function placedQueue(given: Placement): { readonly replica: Replica; readonly queue: QueueRecord } {

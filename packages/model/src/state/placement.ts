@@ -30,6 +30,8 @@
  * replicas as it lists. The policy was written for the other site, and would otherwise leave the queue without mirrors.
  * PLACE-14 A group that was declared on too few nodes grows to its declared size when nodes become available, unless an
  * operator has removed one of its replicas. It never grows from one replica to two, which either node's failure would stop.
+ * PLACE-15 An in-sync replica that `nodes` no longer lists stays while it stands in for a listed member that is not in sync.
+ * If it is the leader, it does not hand over meanwhile, because a former leader is out of sync for a moment.
  */
 import type { Epoch, NodeId, NodeName } from '@warren/kernel'
 import { followsOldRule } from '../formats/old-rules.ts'
@@ -299,8 +301,10 @@ function handOver(
 ): QueueRecord {
   const mayLead = (node: NodeId): boolean => state.takesReplicas(node) && isWanted(state, node, places)
   if (mayLead(queue.leader)) return queue
+  const unlistedCount = queue.syncSet.filter((node) => !isWanted(state, node, places)).length
+  const isStandIn = state.takesReplicas(queue.leader) && unlistedCount <= missingInSync(state, queue, places)
   const successor = state.healthiest(queue.syncSet.filter((node) => mayLead(node) && !state.isHung(node)))
-  if (successor !== undefined) return promote(state, queue, { successor, index })
+  if (successor !== undefined && !isStandIn) return promote(state, queue, { successor, index })
   if (queue.move !== undefined || isWanted(state, queue.leader, places)) return queue
 
   // A listed node of the leader's own group cannot get a mirror (SIBLING-1), so the leader moves there.
@@ -312,13 +316,34 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
   const moving = isReplacing(queue.move) ? 1 : 0
   if (places.mode === 'exactly') return exactly(state, queue, places.count - 1 + moving)
   if (places.mode === 'group') return grownGroup(state, queue, Math.max(places.target, sizeToGrowTo(state, queue)))
-  const remaining = queue.mirrors.filter((node) => isWanted(state, node, places))
+  const kept = standIns(state, queue, places)
+  const remaining = queue.mirrors.filter((node) => isWanted(state, node, places) || kept.includes(node))
   const added: NodeId[] = []
   for (const id of state.members.keys()) {
     if (id === queue.leader || remaining.includes(id)) continue
     if (state.takesReplicas(id) && isWanted(state, id, places)) added.push(id)
   }
   return added.length === 0 ? remaining : [...remaining, ...onePerFreeGroup(state, [queue.leader, ...remaining], added)]
+}
+
+/** PLACE-15. The number of listed members that have no replica in sync. A node group counts once. */
+function missingInSync(state: MetadataState, { syncSet }: QueueRecord, places: MirrorPlaces): number {
+  if (places.mode !== 'nodes' || !hasCapability(state.featureFlags, 'keepsReplacedMirrors')) return 0
+  const listed = [...state.members.values()].filter(({ id, isStandby }) => !isStandby && isWanted(state, id, places))
+  return new Set(listed.map(nodeGroupOf)).size - listed.filter(({ id }) => syncSet.includes(id)).length
+}
+
+/** PLACE-15. The unlisted mirrors that stay. A former member of the sync set counts too, because it is about to rejoin. */
+function standIns(state: MetadataState, queue: QueueRecord, places: MirrorPlaces): readonly NodeId[] {
+  const isAllowed = (node: NodeId): boolean => isWanted(state, node, places)
+  const count = missingInSync(state, queue, places) - (isAllowed(queue.leader) ? 0 : 1)
+  if (count <= 0) return []
+
+  // `parted` does not have the replicas yet that this command takes out of the sync set.
+  const known = new Set([...queue.syncSet, ...(state.queueByUid(queue.uid)?.syncSet ?? []), ...queue.parted])
+  // A mirror would keep a listed node of its own group from getting one (SIBLING-1).
+  const mayStay = (node: NodeId): boolean => state.isRunning(node) && !withSiblings(state, node).some(isAllowed)
+  return [...known].filter((node) => queue.mirrors.includes(node) && mayStay(node)).slice(0, count)
 }
 
 /** Keeps the running mirrors, and adds the least loaded members, spread over tags, zones and machines. */

@@ -46,6 +46,11 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'A shovel from an exchange has an exclusive queue, and one from a topic a random container id.',
   },
+  syncsMirrorsByDefault: { flag: WARREN_0_8, without: 'A policy without ha-sync-mode means manual.' },
+  keepsReplacedMirrors: {
+    flag: WARREN_0_8,
+    without: 'A policy that lists other nodes removes an in-sync mirror before its replacement is in sync.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

@@ -35,6 +35,7 @@ export const CLUSTER_FINDINGS = {
   queue_unavailable: 'error',
   replicas_out_of_sync: 'warning',
   under_replicated: 'warning',
+  sync_paused: 'warning',
   paused: 'warning',
   policy_discards_messages: 'warning',
   upstream_missing: 'warning',

@@ -13,6 +13,7 @@ import { deadLetterTargets } from '../effects/dead-letter-targets.ts'
 import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
+import { nodesNearAlarm, pausingNodes } from '../replicas/paused-copies.ts'
 import { type Finding, findingOf } from './finding.ts'
 import { linkFindings, shovelFindings, shovelQueueFindings } from './link-findings.ts'
 import { nackFindings } from './nack-findings.ts'
@@ -98,6 +99,18 @@ function degradationFindings(app: AppControl): readonly Finding[] {
   }))
 }
 
+/** Visits the queues only while a node is near an alarm. */
+function pausedSyncFindings(app: AppControl): readonly Finding[] {
+  const nearAlarm = nodesNearAlarm(app)
+  if (nearAlarm.length === 0) return []
+  const lagging = app.metadata.queuesNotAlone().filter(({ mirrors, syncSet }) => syncSet.length <= mirrors.length)
+  const paused = lagging.flatMap((queue) => pausingNodes(app, queue, nearAlarm))
+  return Array.from(Map.groupBy(paused, (id) => id), ([id, { length }]) => {
+    const facts = { resources: [...(app.health(id).nearAlarms ?? [])], queues: length }
+    return findingOf('sync_paused', { kind: 'node', name: app.metadata.member(id)?.name ?? id }, facts)
+  })
+}
+
 /** The members as this node sees them. */
 export function memberFindings(app: AppControl): readonly Finding[] {
   const { quorumAdvice, metadata } = app
@@ -124,7 +137,7 @@ export function memberFindings(app: AppControl): readonly Finding[] {
     if (down.some((member) => member.name === firstNode)) continue // The finding of a first node covers its group.
     found.push(findingOf('node_down', { kind: 'node', name }, { maintenance }, firstMissed([name])))
   }
-  found.push(...degradationFindings(app))
+  found.push(...degradationFindings(app), ...pausedSyncFindings(app))
   return found
 }
 

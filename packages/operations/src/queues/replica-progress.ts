@@ -74,9 +74,10 @@ async function isMovePaused(context: ActionContext, { leader, uid }: QueueRecord
 
 /**
  * Synchronises the lagging replicas while the queue keeps serving. Resolves once all running replicas are in sync, the
- * synchronisation has been cancelled, the queue is gone, the application has stopped, or `timeoutMs` has passed.
+ * synchronisation has been cancelled, the queue is gone, the application has stopped, `timeoutMs` has passed, or the
+ * queue `mustWait`.
  */
-export async function synchronise(context: ActionContext, uid: QueueUid, timeoutMs: number): Promise<void> {
+export async function synchronise(context: ActionContext, uid: QueueUid, timeoutMs: number, mustWait = (_queue: QueueRecord): boolean => false): Promise<void> {
   const { app, node } = context
   const deadlineMs = performance.now() + timeoutMs
   let asked: QueueRecord | undefined
@@ -84,7 +85,7 @@ export async function synchronise(context: ActionContext, uid: QueueUid, timeout
   while (node.app() === app && performance.now() < deadlineMs) {
     const queue = app.metadata.queueByUid(uid)
     const lagging = queue === undefined ? 0 : countLagging(context, queue)
-    if (queue === undefined || lagging === 0 || queue.state === 'down') return
+    if (queue === undefined || lagging === 0 || queue.state === 'down' || mustWait(queue)) return
     if (isStream(queue)) {
       // A stream synchronises its replicas itself.
     } else if (!isRequestCurrent(queue, asked)) {

@@ -11,6 +11,7 @@ import {
 } from '@warren/model'
 import { COPY_MS_MAX, caughtUp, forEachQueue, moveEnded, synchronise } from '../queues/replica-progress.ts'
 import { type ActionContext, type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { pausingNodes } from './paused-copies.ts'
 
 /** The log names every queue. */
 const NAMED_MAX = 20
@@ -33,7 +34,8 @@ async function repairOne(context: ActionContext, uid: QueueUid): Promise<Outcome
     if (grown.ok && grown.value.changed)
       log?.info('rebalance: adding missing replicas', { vhost: queue.vhost, queue: queue.name, wanted: size })
   }
-  await synchronise(context, uid, COPY_MS_MAX)
+  // Only `sync_queue` takes a node towards its alarm.
+  await synchronise(context, uid, COPY_MS_MAX, (current) => pausingNodes(app, current).length > 0)
   return node.app() === app ? ok(undefined) : unavailable('the node stopped while replicas were synchronising')
 }
 
@@ -53,7 +55,7 @@ export async function checkReplicas(
     const inSync = queue.state === 'down' ? 0 : queue.syncSet.length
     if (inSync >= wanted) continue
     const { vhost, name } = queue
-    const reason = obstacleOf(queue, wanted, app.metadata, wasRepaired)
+    const reason = obstacleOf(queue, wanted, app, wasRepaired)
     log?.warn('rebalance: queue still lacks replicas', { vhost, queue: name, inSync, wanted, reason })
     problems.push(`queue '${name}' in vhost '${vhost}' has ${inSync} of ${wanted} replicas in sync: ${reason}`)
   }
@@ -65,9 +67,12 @@ export async function checkReplicas(
   return refusal('rejected', [summary, ...problems.slice(0, NAMED_MAX), ...more].join('\n'))
 }
 
-function obstacleOf(queue: QueueRecord, wanted: number, metadata: Metadata, wasRepaired: boolean): string {
+function obstacleOf(queue: QueueRecord, wanted: number, app: ActionContext['app'], wasRepaired: boolean): string {
+  const { metadata } = app
   const down = [queue.leader, ...queue.mirrors].map((node) => metadata.member(node)).find((one) => !one?.running)
   if (down !== undefined) return `node ${down.name} is down; start it, or remove it with forget_cluster_node`
+  const [short] = pausingNodes(app, queue).map((node) => metadata.member(node)?.name)
+  if (short !== undefined) return `node ${short} is near a memory or disk alarm; free memory or disk space`
   if (!wasRepaired) return 'run the command with --repair'
   if (replicaCount(queue) < wanted) return 'no further node is running and out of maintenance mode'
   return 'synchronisation has not finished; run the command again'

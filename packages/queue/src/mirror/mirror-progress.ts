@@ -140,6 +140,19 @@ export class MirrorProgress {
     return true
   }
 
+  /** Stops the fill without an operator's request, until `continueCopy`. */
+  pauseCopy(): void {
+    if (this.#phase === 'filling') this.#phase = 'draining'
+  }
+
+  continueCopy(): void {
+    if (this.#phase === 'draining') this.#phase = 'filling'
+  }
+
+  forgetCancellation(): void {
+    if (this.#isWanted === false) this.#isWanted = undefined
+  }
+
   /** While draining, skips the oldest missing messages that have left the queue. Returns true when none remain. */
   drain(isStored: (index: number) => boolean): boolean {
     if (this.#phase !== 'draining') return false

@@ -61,6 +61,7 @@ function toWire(message: ControlMessage | AskMessage): warren.peer.Envelope.$Pro
           settings: message.settings,
           clock: message.clock,
           alarms: [...alarms],
+          nearAlarms: [...(message.nearAlarms ?? [])],
           reachableNodes: [...reachableNodes],
           vhostAlarms: [...vhostAlarms],
         },
@@ -95,6 +96,7 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
     }
     case 'heartbeat': {
       const { name, lineage, reachableNodes, alarms, vhostAlarms, history, syncedBlock } = envelope.heartbeat
+      const nearAlarms = (envelope.heartbeat.nearAlarms ?? []).filter(isAlarm)
       const counts = withDefaults(envelope.heartbeat, { promotions: 0, knownPromotions: 0 })
       const settings = settingsFromWire(envelope.heartbeat.settings ?? {})
       const clock = withDefaults(envelope.heartbeat.clock ?? {}, { wallMs: 0, nowMs: 0 })
@@ -114,6 +116,7 @@ function fromWire(envelope: warren.peer.Envelope.$Shape): ControlMessage | AskMe
         lineage: lineageFromWire(lineage),
         reachableNodes: (reachableNodes ?? []) as NodeId[],
         alarms: (alarms ?? []).filter(isAlarm),
+        ...(nearAlarms.length > 0 && { nearAlarms }),
         vhostAlarms: vhostAlarmsFromWire(vhostAlarms ?? []),
       }
     }

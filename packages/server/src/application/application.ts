@@ -229,6 +229,7 @@ function openServices(
     vitals: () => ({
       connections: broker.connectionCount,
       alarms: resources.reportedAlarms,
+      nearAlarms: resources.nearAlarms,
       vhostAlarms: resources.vhostAlarms,
     }),
   }

@@ -1,6 +1,6 @@
 import { tmpdir, totalmem } from 'node:os'
 import { SILENT_LOG } from '@warren/kernel'
-import { collectGarbage, TotalMemory } from '@warren/platform'
+import { collectGarbage, freeDiskSpace, TotalMemory } from '@warren/platform'
 import { SEGMENT_BYTES } from '@warren/storage'
 import { afterEach, expect, test, vi } from 'vitest'
 import {
@@ -43,6 +43,20 @@ async function alarmsUnder(limits: Partial<ResourceLimits>): Promise<{
 
 test('a machine with enough of everything raises no alarm', async () => {
   expect((await alarmsUnder({})).raised).toEqual([])
+})
+
+test('an alarm is reported as near before it is raised (AUTOCOPY-2)', async () => {
+  const { availableBytes, totalBytes } = await freeDiskSpace(tmpdir())
+  const diskFreeBytesMin = availableBytes - Math.min(200 * MIB, totalBytes / 5)
+  vi.spyOn(process.memoryUsage, 'rss').mockReturnValue(900 * MIB)
+  vi.spyOn(process, 'memoryUsage').mockReturnValue({ ...process.memoryUsage(), heapTotal: 900 * MIB })
+
+  const short = await alarmsUnder({ diskFreeBytesMin, memoryAbsolute: 1000 * MIB })
+  const ample = await alarmsUnder({ memoryAbsolute: 1200 * MIB })
+
+  expect(short.raised).toEqual([])
+  expect(short.monitor.nearAlarms).toEqual(['memory', 'disk'])
+  expect(ample.monitor.nearAlarms).toEqual([])
 })
 
 test('more memory than the watermark allows raises the alarm once', async () => {

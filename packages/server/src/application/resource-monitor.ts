@@ -64,6 +64,14 @@ export const WORKING_WATERMARK_BYTES_MIN = 160 * 1024 * 1024
 const MEMORY_BYTES_MIN = 255_000_000
 /** With less free space the disk is logged as full. */
 const DISK_MARGIN_BYTES = 16 * 1024 * 1024
+/** AUTOCOPY-2. The memory alarm is near within this share of the watermark, which exceeds the margin of a vhost's alarm. */
+const NEAR_MEMORY_SHARE = 0.2
+/** Likewise for the disk: more than a copy writes between two samples, beyond the least margin of a vhost's alarm. */
+const NEAR_DISK_BYTES = 256 * 1024 * 1024
+/** A small volume could otherwise never take a copy. */
+const NEAR_DISK_SHARE_MAX = 0.25
+/** A paused copy allocates nothing, so its garbage could keep it paused. A busy node can afford a collection this often. */
+const NEAR_COLLECT_MS = 30_000
 
 export type ResourceLimits = Pick<
   Config,
@@ -129,6 +137,8 @@ export class ResourceMonitor {
   /** The alarms with their start times, in milliseconds since 1970. */
   readonly #raised = new Map<Alarm, number>()
   readonly #blocking = new Set<Alarm>()
+  /** The resources whose alarms are near, with the time since when, or since the last garbage collection for them. */
+  readonly #near = new Map<Alarm, number>()
   #diskFreeBytes: number | undefined = undefined
   #isDiskFull = false
   #isBacklogFull = false
@@ -189,6 +199,11 @@ export class ResourceMonitor {
   /** The alarms that are reported to the other nodes, including whether the disk is full. */
   get reportedAlarms(): readonly Alarm[] {
     return [...this.#raised.keys()]
+  }
+
+  /** The resources of which this node has too little left for automatic copies (AUTOCOPY-2). */
+  get nearAlarms(): readonly Alarm[] {
+    return [...this.#near.keys()]
   }
 
   /** The vhosts that cause a shortage on this node. */
@@ -291,6 +306,12 @@ export class ResourceMonitor {
     if (this.#vhosts?.sampleMemory(headroomBytes, watermarkBytes) === true) this.#tellOthers()
 
     const nowMs = performance.now()
+    this.#setNear('memory', headroomBytes < watermarkBytes * NEAR_MEMORY_SHARE)
+    if (nowMs - (this.#near.get('memory') ?? nowMs) >= NEAR_COLLECT_MS) {
+      this.#near.set('memory', nowMs)
+      this.#collectGarbage()
+    }
+
     if (this.#vhosts?.has('memory') === true) this.#vhostBlockedAtMs = nowMs
     const isCausedByVhost = nowMs - this.#vhostBlockedAtMs < RELEASE_MS
     if (isCausedByVhost) this.#collectGarbage()
@@ -381,13 +402,15 @@ export class ResourceMonitor {
   }
 
   async #askDisk(): Promise<void> {
-    const free = await diskFreeBytes(this.#limits.dataDirectory)
+    const { availableBytes: free, totalBytes = 0 } = (await diskSpace(this.#limits.dataDirectory)) ?? {}
     this.#asking = undefined
     this.#diskFreeBytes = free
     const { isDiskFull } = this.#stores
     this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
     const headroomBytes = (free ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(this.#limits)
     if (this.#vhosts?.sampleDisk(headroomBytes) === true) this.#tellOthers()
+    const nearBytes = (this.#vhosts?.diskMarginBytes ?? 0) + NEAR_DISK_BYTES
+    this.#setNear('disk', headroomBytes < Math.min(nearBytes, totalBytes * NEAR_DISK_SHARE_MAX))
 
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
     if (isFull !== this.#isDiskFull) this.#logDiskState(isFull, free)
@@ -418,6 +441,13 @@ export class ResourceMonitor {
     if (this.#raised.has(kind) === isRaised) return
     if (isRaised) this.#raised.set(kind, Date.now())
     else this.#raised.delete(kind)
+    this.#tellOthers()
+  }
+
+  #setNear(kind: Alarm, isNear: boolean): void {
+    if (this.#near.has(kind) === isNear) return
+    if (isNear) this.#near.set(kind, performance.now())
+    else this.#near.delete(kind)
     this.#tellOthers()
   }
 
@@ -489,9 +519,9 @@ export function rereadMemoryBytes(): void {
 }
 
 /** Undefined while a reset wipes the directory, or if the file system does not report its free space. */
-async function diskFreeBytes(directory: string): Promise<number | undefined> {
+async function diskSpace(directory: string): ReturnType<typeof freeDiskSpace> {
   try {
-    return (await freeDiskSpace(directory))?.availableBytes
+    return await freeDiskSpace(directory)
   } catch {
     return undefined
   }

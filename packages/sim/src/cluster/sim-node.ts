@@ -82,6 +82,8 @@ export class SimNode {
   featureFlags: readonly string[]
   /** Connections that it reports in addition to those of its broker. The side with more of them wins a merge. */
   idleConnections = 0
+  /** The resources for which it reports too little capacity for automatic copies. */
+  nearAlarms: readonly ('memory' | 'disk')[] = []
   isDiskFull = false
   /** Set when the disk fills up. A checker clears it once the writes that waited for disk space have finished. */
   wasDiskFull = false
@@ -471,7 +473,7 @@ export class SimNode {
         return {
           host,
           broker,
-          vitals: () => ({ connections: broker.connectionCount + this.idleConnections, alarms: [] }),
+          vitals: () => ({ connections: broker.connectionCount + this.idleConnections, alarms: [], nearAlarms: this.nearAlarms }),
         }
       },
       createListeners: ({ host }, fence, onStop) => {

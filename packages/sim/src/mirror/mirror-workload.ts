@@ -310,6 +310,7 @@ export class MirrorWorkload {
     else if (choice < 25 && record.settings.type === 'quorum') this.#changeGroup(record)
     else if (choice < 25) this.#dropAndAdd(record)
     else if (choice < 33) this.#drainOrRevive()
+    else if (choice < 37) this.#approachAlarm()
     else if (this.#world.chance(0.5)) {
       const to = this.#world.pick(record.syncSet)
       if (to !== undefined) this.#metadata.propose({ kind: 'transferLeader', uid: record.uid, to })
@@ -352,6 +353,17 @@ export class MirrorWorkload {
     if (member === undefined) return
     const { id, incarnation, isDraining } = member
     this.#metadata.propose({ kind: 'setDraining', node: id, incarnation, isDraining: !isDraining })
+  }
+
+  /** The automatic copies to a node pause for a while (AUTOCOPY-2). */
+  #approachAlarm(): void {
+    const node = this.#world.pick(this.#nodes())
+    if (node === undefined) return
+    this.#world.note('near alarm', node.id)
+    node.nearAlarms = ['disk']
+    this.#world.schedule(this.#world.between(0, IDLE_MS_MAX), () => {
+      node.nearAlarms = []
+    })
   }
 
   #sync({ leader, uid }: QueueRecord): void {
@@ -399,7 +411,7 @@ export class MirrorWorkload {
 
   #mirroring(): Record<string, unknown> {
     const nodes = this.#nodes()
-    const sync = { 'ha-sync-mode': this.#world.chance(0.8) ? 'automatic' : 'manual' }
+    const sync = { 'ha-sync-mode': this.#world.pick(['automatic', 'automatic', 'automatic', undefined, 'manual']) }
     const choice = this.#world.random.below(10)
     if (choice < 4) return { 'ha-mode': 'all', ...sync }
     if (choice < 8) return { 'ha-mode': 'exactly', 'ha-params': 1 + this.#world.random.below(nodes.length), ...sync }

@@ -68,6 +68,8 @@ export class ReplicaFeed {
   acknowledged = 0
   /** False until the first `have`. */
   hasReported = false
+  /** The last `pump` has found the copy paused (AUTOCOPY-2), so only a further one continues it. */
+  isPaused = false
   /** 0 while there is no session. */
   session = 0
   readonly #node: StreamNode
@@ -202,7 +204,12 @@ export class ReplicaFeed {
     const limitIndex = this.#flow.limitIndex(log)
     const window = this.#sharedWindow?.()
     this.#usedWindow ??= window
+    this.isPaused = window !== undefined && this.#node.slowPeers.isCopyPaused(record, this.#to)
     while (reader !== undefined && this.#sentIndex < limitIndex && this.#unacknowledgedBytes < WINDOW_BYTES) {
+      if (this.isPaused) {
+        this.dropBuffers()
+        break
+      }
       if (this.#node.network.mustWait(this.#to, this.pump)) return
       if (this.#sentIndex < log.firstIndex) {
         this.#sendBase()

@@ -274,6 +274,7 @@ export class StreamLeader implements TimedLeader {
     for (const [node, feed] of this.#feeds) {
       const hasSession = feed.session !== 0
       if (!hasSession) this.#open(node)
+      else if (feed.isPaused) feed.pump()
 
       // STREAM-5. Any member can be promoted, so one that lacks committed chunks must leave the sync set.
       const lacksCommitted = feed.hasReported && feed.acknowledged < this.log.commitIndex

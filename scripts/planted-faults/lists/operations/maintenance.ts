@@ -5,6 +5,8 @@ const SIMULATION = 'test/sim/maintenance.test.ts'
 const QUEUES = 'packages/broker/src/queues/directory/queue-maintenance.test.ts'
 const MODEL = 'packages/model/src/apply/queue-maintenance.test.ts'
 const GROWTH = 'packages/model/src/state/group-growth.test.ts'
+const COPIES = 'packages/broker/src/queues/mirror/automatic-copies.test.ts'
+const STAND_INS = 'packages/model/src/state/replaced-mirrors.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const ACTIONS = 'packages/operations/src/queues/queue-maintenance.ts'
 const CONFIGURE = "permission: { tag: 'management', queue: 'configure' },\n"
@@ -21,6 +23,15 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('growth', 'packages/model/src/state/placement.ts', GROWTH, {
     'grows-from-one-replica-to-two': ['size < TOLERANT_GROUP_SIZE ? 0 : size', 'size', 'PLACE-14'],
+  }),
+  ...faultsIn('growth', 'packages/broker/src/queues/mirror/mirror-fill.ts', COPIES, {
+    'copies-into-an-alarm': ['isPaused ? 0 : ', '', 'AUTOCOPY-2'],
+  }),
+  ...faultsIn('growth', 'packages/streams/src/leader/replica-feed.ts', 'packages/streams/src/leader/paused-growth.test.ts', {
+    'copies-a-stream-into-an-alarm': ['if (this.isPaused) {', 'if (false) {', 'AUTOCOPY-2'],
+  }),
+  ...faultsIn('growth', 'packages/model/src/state/placement.ts', STAND_INS, {
+    'removes-a-mirror-before-its-replacement': [' || kept.includes(node)', '', 'PLACE-15'],
   }),
   ...faultsIn('growth', 'packages/model/src/apply/mirroring.ts', GROWTH, {
     'undoes-delete-member': [', isGrowing: undefined }', ' }', 'PLACE-14'],

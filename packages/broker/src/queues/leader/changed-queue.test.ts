@@ -62,7 +62,7 @@ test('a backlog is handed out by priority once its queue has priorities, and wha
 
 test.each([
   ['no mirror', undefined],
-  ['a mirror that is not in sync', '{"ha-mode":"all"}'],
+  ['a mirror that is not in sync', '{"ha-mode":"all","ha-sync-mode":"manual"}'],
 ])('a queue with %s that becomes a quorum queue confirms only what a majority has', async (_, definition) => {
   const { cluster, uid, queue, publish } = await open()
   await publish({ first: {}, second: {} })

@@ -52,7 +52,6 @@ import type {
   QueueStatistics,
 } from '../../queue-operations.ts'
 import type { FormerMembers } from '../mirror/former-members.ts'
-import { isSyncedAutomatically } from '../mirror/mirror-fill.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
@@ -290,7 +289,6 @@ export class LocalQueue {
     const isNew = record.epoch !== this.#record.epoch
     const before = this.#record.settings
     const isReordered = !areOrderedAlike(record.settings, before) || record.settings.type !== before.type
-    const isSyncedFromNow = isSyncedAutomatically(record) && !isSyncedAutomatically(this.#record)
     if (record.settings !== this.#record.settings) this.#host.applyRules(record)
     const isPauseChanged = record.pausedAtMs !== this.#record.pausedAtMs
     this.#record = record
@@ -305,7 +303,6 @@ export class LocalQueue {
     this.pump.notes.update()
     this.#inheritance.beginEra()
     this.pump.scheduleFlushIfBusy()
-    if (isSyncedFromNow) this.mirrors?.sync() // Includes mirrors that the previous policy left to a manual sync.
   }
 
   /** See `IndexReservations.review`. */

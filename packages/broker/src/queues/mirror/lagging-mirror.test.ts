@@ -12,7 +12,7 @@ test('it is not compared with the whole queue each time that its lane has room',
   for (let i = 0; i < 20_000; i += 1) cluster.publish(a, [queue], 'm')
   await cluster.quiet()
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
-  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"manual"}' })
   await cluster.quiet()
   const mirrors = cluster.node(a).directory.localQueue(uid)?.mirrors
   const before = mirrors?.sessionOf(b) ?? 0

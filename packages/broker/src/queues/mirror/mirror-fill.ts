@@ -4,7 +4,7 @@
  * A mirror that confirms wait for is synchronised as fast as its lane allows. `PacedFill` limits all others.
  */
 import type { LogIndex, Position } from '@warren/kernel'
-import { needsMajority, type QueueRecord } from '@warren/model'
+import { needsMajority } from '@warren/model'
 import type { MirrorProgress } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import {
@@ -99,12 +99,12 @@ export class PacedFill implements WindowUser {
     this.#host.scheduleFlush()
   }
 
-  /** Sends this turn's part of the slice. */
-  send(progress: MirrorProgress, lane: MirrorLane): void {
+  /** Sends this turn's part of the slice. A copy that `isPaused` sends no message, but completes if none is missing. */
+  send(progress: MirrorProgress, lane: MirrorLane, isPaused: boolean): void {
     const { messageLog, clock, scheduleFlush, syncBytesPerSecond } = this.#host
     const rate = (needsMajority(this.#queue.record) ? undefined : syncBytesPerSecond) ?? Number.POSITIVE_INFINITY
     const leftInSlice = Math.min(PACED_BYTES_MAX, rate / SLICES_PER_SECOND) - this.#bytes
-    const bytesMax = Math.min(leftInSlice, this.#window.capacityFor(this))
+    const bytesMax = isPaused ? 0 : Math.min(leftInSlice, this.#window.capacityFor(this))
     const { sentBytes, stop } = fillSlice(this.#queue, progress, lane, messageLog, scheduleFlush, bytesMax)
     this.#bytes += sentBytes
     this.#sentAtMs = clock.nowMs()
@@ -113,7 +113,8 @@ export class PacedFill implements WindowUser {
     if (stop === 'endOfTurn') scheduleFlush()
     if (stop !== 'limit') return
     if (this.#bytes === 0) {
-      this.#window.wait(this)
+      if (isPaused) progress.pauseCopy()
+      else this.#window.wait(this)
       return
     }
 
@@ -130,9 +131,4 @@ export class PacedFill implements WindowUser {
   end(): void {
     this.#window.release(this)
   }
-}
-
-/** Whether new mirrors are synchronised without an operator's command. A move would otherwise never end. */
-export function isSyncedAutomatically({ settings, move }: QueueRecord): boolean {
-  return settings.mirroring?.syncMode === 'automatic' || move !== undefined
 }

@@ -46,7 +46,6 @@ import { SafeIndex } from '../../pending-parts.ts'
 import type { Note } from '../records/notes/note-kinds.ts'
 import { isRebuiltAfterSiteChange } from '../records/notes/standby-notes.ts'
 import { type FormerMember, FormerMembers } from './former-members.ts'
-import { isSyncedAutomatically } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLeaderHost } from './mirrored-queue.ts'
 import { ReplicationSessions } from './replication-sessions.ts'
 import type { TimedLeader } from './slow-peers/peer-lateness.ts'
@@ -89,6 +88,8 @@ export class MirrorLeader implements TimedLeader {
   #rejoinUntilMs = 0
   /** Only the first message after an acknowledgement is offered to `PeerLateness`. */
   #offersSample = true
+  /** Whether new mirrors are synchronised without an operator's command. */
+  #isAutomatic = false
   #isClosed = false
 
   constructor(queue: MirroredQueue, host: MirrorLeaderHost, history?: MirrorHistory) {
@@ -135,7 +136,7 @@ export class MirrorLeader implements TimedLeader {
     return this.#formerMembers.dormantIndex
   }
 
-  /** True if a mirror waits for an operator's command, or until the messages that it lacks have been consumed. */
+  /** True if a mirror waits for an operator's command or for capacity, or until the messages that it lacks have been consumed. */
   get hasDrainingMirror(): boolean {
     return Array.from(this.#mirrors.values()).some(({ phase }) => phase === 'draining')
   }
@@ -226,6 +227,7 @@ export class MirrorLeader implements TimedLeader {
     const incarnationOf = (node: NodeId): number => this.#host.incarnationOf(node)
     this.#formerMembers.syncSetChanged(syncSet, incarnationOf, (node) => this.reachedBy(node))
     this.#updateMirrors()
+    this.#startAutomaticCopies()
 
     // A committed member is awaited through the record, so its addition is over.
     for (const node of syncSet) this.#changes.end(node)
@@ -246,6 +248,22 @@ export class MirrorLeader implements TimedLeader {
       for (const [node, progress] of this.#mirrors) this.#changes.grow(node, progress)
     }
     return !mayGetUnfenced(record) || this.#host.fence.hasPassed(record, retry)
+  }
+
+  /** A policy, a move or the feature flag may have made the copies automatic, or a node may have capacity again. */
+  #startAutomaticCopies(): void {
+    const { record } = this.#queue
+    const { slowPeers } = this.#host
+    const wasAutomatic = this.#isAutomatic
+    this.#isAutomatic = slowPeers.isSyncedAutomatically(record)
+    if (!this.#isAutomatic) return
+
+    for (const [node, progress] of this.#mirrors) {
+      if (!wasAutomatic) progress.forgetCancellation()
+      if (progress.phase !== 'draining' || progress.isWanted === false || slowPeers.isCopyPaused(record, node)) continue
+      progress.continueCopy()
+      this.#host.scheduleFlush()
+    }
   }
 
   #expectRejoin(): void {
@@ -403,7 +421,7 @@ export class MirrorLeader implements TimedLeader {
     const isReturning = have.total > 0 || this.awaitsFormerLeader
     const missing = this.#queue.storedRuns().without(have)
     const isRebuilt = isRebuiltAfterSiteChange(this.#queue.record, this.#queue.notes, missing.firsts[0] ?? 0)
-    const isWanted = progress.isWanted ?? (isReturning || isRebuilt || isSyncedAutomatically(this.#queue.record))
+    const isWanted = progress.isWanted ?? (isReturning || isRebuilt || this.#isAutomatic)
     progress.compared(missing, this.#changes.isAwaited(node) || isWanted)
     this.#host.scheduleFlush()
   }
@@ -471,6 +489,7 @@ export class MirrorLeader implements TimedLeader {
   /** Called periodically. Proposes to remove unresponsive mirrors from the sync set, and to add those that are in sync. */
   tick(nowMs: number, backlogs?: TimeoutExtensions): void {
     this.#checkForming()
+    this.#startAutomaticCopies()
     const { lastIndex } = this.#queue
     this.#changes.countSilent((node, ms) => this.#mirrors.get(node)?.isOverdue(lastIndex, nowMs, ms) === true)
     for (const [node, progress] of this.#mirrors) this.#review(node, progress, nowMs, backlogs)

@@ -275,7 +275,7 @@ describe('a mirrored queue', () => {
     expect(queue()?.syncSet).toEqual(['a'])
     cluster.network.connect('a' as NodeId, 'b' as NodeId)
     const policy = { vhost, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
-    await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+    await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"manual"}' })
     await cluster.pass(5_000)
     expect(queue()).toMatchObject({ mirrors: ['b', 'c'], syncSet: ['a', 'b'] })
     await cluster.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"automatic"}' })

@@ -230,7 +230,8 @@ export class ReplicationSessions {
       const { stop } = fillSlice(this.#queue, progress, lane, messageLog, scheduleFlush)
       if (stop === 'endOfTurn') scheduleFlush()
     } else {
-      this.#fillOf(node).send(progress, lane)
+      const isPaused = progress.isWanted !== true && this.#host.slowPeers.isCopyPaused(this.#queue.record, node)
+      this.#fillOf(node).send(progress, lane, isPaused)
     }
     lane.scheduleFlush()
   }

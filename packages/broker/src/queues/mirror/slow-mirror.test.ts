@@ -19,7 +19,7 @@ async function open(nodes: readonly NodeId[]): Promise<{ cluster: QueueCluster; 
 
 function mirrorAll(cluster: QueueCluster): void {
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
-  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"manual"}' })
 }
 
 /** `b` hears nothing, and `clients` publish as much as they may. */

@@ -11,7 +11,7 @@ async function open(...mirrors: NodeId[]): Promise<{ cluster: QueueCluster; uid:
   for (let i = 0; i < 100; i += 1) cluster.publish(a, [cluster.handle(a, uid)], `m${i}`, { bytes: 10_000 })
   await cluster.quiet()
   const policy = { vhost: VHOST, name: 'ha' as PolicyName, pattern: '', applyTo: 'queues', priority: 0 } as const
-  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all"}' })
+  cluster.shared.commit({ kind: 'setPolicy', ...policy, definition: '{"ha-mode":"all","ha-sync-mode":"manual"}' })
   await cluster.quiet()
   expect(cluster.record(a, uid)).toMatchObject({ mirrors, syncSet: [a] })
   return { cluster, uid }

@@ -7,7 +7,7 @@
  * SIM-CAUSE-3 A cause that is a defence needs a client that the workload has made abusive.
  */
 import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
-import { type QueueRecord, type QueueSettings, wasInSync } from '@warren/model'
+import type { QueueRecord, QueueSettings } from '@warren/model'
 import { DEFAULT_BROKER_CONFIG } from '@warren/session'
 import type { FailureHistory } from '../../checkers/failure-history.ts'
 import { vhostOf } from '../../checkers/workload-choices.ts'
@@ -15,6 +15,7 @@ import type { SimBroker } from '../../cluster/sim-broker.ts'
 import type { SimCluster } from '../../cluster/sim-cluster.ts'
 import { watchFailures } from '../../faults/watch-failures.ts'
 import type { World } from '../../world/world.ts'
+import { ManualSyncWaits } from './manual-sync.ts'
 
 /** After a fault, the replicas need this long to get in sync again, and the last refusals to reach their clients. */
 const RECOVERY_MS = 5_000
@@ -50,6 +51,8 @@ export class CauseCheck {
   /** For each cause, the vhosts and the queues whose definitions have chosen it at any time. */
   readonly #defined = new Map<Cause, Set<string>>()
 
+  readonly #manualSync = new WeakMap<SimBroker, ManualSyncWaits>()
+
   /** Create it before the cluster forms. */
   constructor(world: World, cluster: SimCluster) {
     this.#world = world
@@ -63,10 +66,13 @@ export class CauseCheck {
       for (const queue of host.metadata().queues()) this.#readSettings(queue)
     }
     readAllQueues()
+    const manualSync = new ManualSyncWaits(() => host.metadata())
+    this.#manualSync.set(host, manualSync)
     host.service.onRestored(readAllQueues)
     host.service.onEvents((events) => {
       for (const event of events) {
         if (event.kind === 'queueDeclared' || event.kind === 'queueChanged') this.#readSettings(event.queue)
+        if (event.kind === 'queueChanged') manualSync.queueChanged(event.before, event.queue)
         if (event.kind === 'queueDeleted') this.#removed(event.queue)
         if (event.kind === 'queueChanged' && event.before.name !== event.queue.name) this.#removed(event.before)
       }
@@ -157,18 +163,10 @@ export class CauseCheck {
     const hadFault = this.#history.had('failure', sinceMs) || this.#history.had('hungDisk', sinceMs)
     if (event.cause === 'internalError' || event.cause === 'unreported') return false
     if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
-    if (event.cause === 'tooFewReplicas' && awaitsManualSync(host, event.queue)) return true
+    const queue: RecordedQueue | undefined = event.queue
+    if (event.cause === 'tooFewReplicas' && this.#manualSync.get(host)?.isChosen(queue?.uid) === true) return true
     return hadFault
   }
-}
-
-/** Whether the queue can reach its `min-in-sync` only with a new mirror, which its policy does not synchronise. */
-function awaitsManualSync(host: SimBroker, queue: RecordedQueue | undefined): boolean {
-  const record = queue?.uid === undefined ? undefined : host.metadata().queueByUid(queue.uid)
-  if (record?.settings.mirroring?.syncMode !== 'manual' || record.move !== undefined) return false
-  const newCount = record.mirrors.filter((node) => !wasInSync(record, node)).length
-  const otherCount = 1 + record.mirrors.length - newCount
-  return newCount > 0 && otherCount < record.settings.mirroring.minInSync
 }
 
 function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {

@@ -1,6 +1,7 @@
 /** The measurements of its peers that the leaders of a node's queues and streams share. */
 import type { MetadataAccess } from '@warren/cluster'
-import type { Clock, Log, Timers } from '@warren/kernel'
+import type { Clock, Log, NodeId, Timers } from '@warren/kernel'
+import { isCopyPaused, type QueueRecord, syncsAutomatically } from '@warren/model'
 import type { Turn } from '../../../turn.ts'
 import { CatchUpWindows } from './catch-up-window.ts'
 import { OwnLoad } from './own-load.ts'
@@ -34,6 +35,18 @@ export class SlowPeers {
       changed: (late) => metadata.reportLateNodes(late),
     })
   }
+
+  /** Whether new mirrors are synchronised without an operator's command. A move would otherwise never end. */
+  isSyncedAutomatically(record: QueueRecord): boolean {
+    return record.move !== undefined || syncsAutomatically(record, this.#metadata.current.featureFlags)
+  }
+
+  /** AUTOCOPY-2 */
+  isCopyPaused(record: QueueRecord, node: NodeId): boolean {
+    return isCopyPaused(record, node, this.#metadata.current.featureFlags, this.#isNearAlarm)
+  }
+
+  readonly #isNearAlarm = (node: NodeId): boolean => this.#metadata.health(node).nearAlarms !== undefined
 
   tick(): void {
     this.#load.tick()

@@ -261,6 +261,10 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? 'Other nodes lead its replicated queues. Repair or replace the node: another failure would delay or stop them.'
         : 'Confirms that need this node are delayed. Check the limits and the load of its volume, CPU and network.',
   }),
+  sync_paused: ({ resources, queues }) => ({
+    title: `is near its ${list(resources).join(' and ')} alarm, so its new replicas of ${counted(number(queues), 'queue')} are not synchronised`,
+    advice: 'Drain queues, or add memory or disk space. The synchronisation then continues by itself.',
+  }),
   no_zone: () => ({
     title: 'has no zone, although other nodes have one',
     advice: 'Set node.zone and restart the node. Until then, replicas are placed as if it were in a zone of its own.',
@@ -339,6 +343,7 @@ const LABELS = new Map<string, string>([
   ['single_active_consumer', 'single active consumer'],
   ['replicas_out_of_sync', 'replica missing'],
   ['under_replicated', 'too few replicas'],
+  ['sync_paused', 'synchronisation paused'],
   ['slow_consumers', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
   ['shovel_down', 'not moving messages'],

@@ -82,7 +82,7 @@ export const POLICY_KEYS: readonly KnownArgument[] = [
     title: 'Mirror sync mode',
     kind: 'text',
     choices: ['automatic', 'manual'],
-    help: 'Whether new mirrors are synchronised automatically or on request.',
+    help: 'Whether new mirrors are synchronised automatically, which is the default, or on request.',
   },
   {
     name: 'min-in-sync',
