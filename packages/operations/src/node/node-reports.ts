@@ -71,6 +71,8 @@ export type LeaderStatistics = QueueStatistics &
     readonly syncing?: number
     /** Set while `cancel_sync_queue` keeps the new replica of a move from synchronising. */
     readonly isMovePaused?: boolean
+    /** Set while a replica stays out of sync only until its node is readmitted (LATE-4). */
+    readonly excludesReplica?: boolean
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use. */
     readonly recent?: RecentRates

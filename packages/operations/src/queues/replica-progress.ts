@@ -4,13 +4,13 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ok, type QueueUid } from '@warren/kernel'
+import { type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import { nextSlice } from '../node/activity.ts'
 import { type ActionContext, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { runOnNode, runOnQueue } from '../registry/run-action.ts'
 import { syncMirrors } from './mirror-sync.ts'
-import { queueStatistics } from './queue-view.ts'
+import { queueNumbers, queueStatistics } from './queue-view.ts'
 
 /** Limits the queues that copy messages at the same time, so that bandwidth is left for clients. */
 const QUEUES_AT_ONCE = 32
@@ -23,6 +23,10 @@ const SYNC_IDLE_MS = 2000
 /** A replica of a restarted node, or a former leader, catches up by itself well within this time. */
 const CATCH_UP_MS = 10_000
 const CATCH_UP_POLL_MS = 200
+/** Several times within `CATCH_UP_MS`, so that a replica has most of that time after its readmission. */
+const EXCLUSION_POLL_MS = 2000
+/** A node is readmitted only after it has recovered, which nobody should await for longer. */
+const SLOW_MS_MAX = 120_000
 /** A replica of about 100 GB synchronises in this time. A slower one continues after the command has failed. */
 export const COPY_MS_MAX = 3_600_000
 
@@ -99,8 +103,18 @@ export async function synchronise(context: ActionContext, uid: QueueUid, timeout
   }
 }
 
-/** Waits for replicas that catch up by themselves, for as long as their number falls. Starts no synchronisation. */
-export async function caughtUp(context: ActionContext, queues: () => readonly QueueRecord[]): Promise<void> {
+/**
+ * Waits for replicas that catch up by themselves, for as long as their number falls. Starts no synchronisation. With
+ * `awaitsReadmission`, it also waits for the end of a node's probation (LATE-4), unless that node stays slow.
+ */
+export async function caughtUp(
+  context: ActionContext,
+  queues: () => readonly QueueRecord[],
+  awaitsReadmission = false,
+): Promise<void> {
+  let askedAtMs = performance.now()
+  const latestMs = askedAtMs + COPY_MS_MAX
+  let slowMs = 0
   let fewest = Number.POSITIVE_INFINITY
   let deadlineMs = Number.POSITIVE_INFINITY
   while (context.node.app() === context.app && performance.now() < deadlineMs) {
@@ -111,8 +125,27 @@ export async function caughtUp(context: ActionContext, queues: () => readonly Qu
       fewest = lagging
       deadlineMs = performance.now() + CATCH_UP_MS
     }
+
+    const sinceAskedMs = performance.now() - askedAtMs
+    if (awaitsReadmission && sinceAskedMs >= EXCLUSION_POLL_MS && slowMs < SLOW_MS_MAX && askedAtMs < latestMs) {
+      askedAtMs += sinceAskedMs
+      const excluding = await excludingQueues(context, running)
+      if (excluding.length > 0) deadlineMs = performance.now() + CATCH_UP_MS
+      if (excluding.some((queue) => slowReplicaOf(context, queue) !== undefined)) slowMs += sinceAskedMs
+    }
     await sleep(CATCH_UP_POLL_MS)
   }
+}
+
+async function excludingQueues(context: ActionContext, queues: readonly QueueRecord[]): Promise<readonly QueueRecord[]> {
+  const lagging = queues.filter((queue) => countLagging(context, queue) > 0)
+  const numbers = await queueNumbers(context, lagging, { contents: false, warnings: [] })
+  return lagging.filter(({ uid }) => numbers.get(uid)?.excludesReplica === true)
+}
+
+/** A node that is slow or hung at present, and whose replica is out of sync. */
+export function slowReplicaOf({ app }: Pick<ActionContext, 'app'>, { mirrors, syncSet }: QueueRecord): NodeId | undefined {
+  return mirrors.find((node) => !syncSet.includes(node) && app.health(node).state !== 'healthy')
 }
 
 function countLagging({ app }: ActionContext, { mirrors, syncSet }: QueueRecord): number {

@@ -1,5 +1,5 @@
 import { fail, ok } from '@warren/kernel'
-import { expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { failure, NO_QUORUM, OperatorCluster, QUORUM } from '../../test-support/operator-cluster.ts'
 import { checkReplicas, clusterSizeWarnings, repairReplicas } from './repair-replicas.ts'
 
@@ -118,4 +118,51 @@ test('the check waits for a replica that catches up by itself', async () => {
   setImmediate(() => cluster.synchronise('q0'))
 
   expect(await checkReplicas(cluster, queues, false)).toEqual(ok(undefined))
+})
+
+describe('beside a node that its leader has excluded', () => {
+  /** `onAsked` gets the time since the start at each question to the leader. Each question takes `stepMs`. */
+  function excluding(stepMs: number, onAsked: (cluster: OperatorCluster, elapsedMs: number) => void = () => {}) {
+    const cluster = new OperatorCluster()
+    cluster.declare('q', QUORUM)
+    cluster.fallBehind('q', 'c')
+    cluster.statistics.set('q', { excludesReplica: true })
+    let nowMs = 0
+    const now = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 1000))
+    onTestFinished(() => now.mockRestore())
+    const { queueStatistics } = cluster.app
+    cluster.app.queueStatistics = (...args) => {
+      nowMs += stepMs
+      onAsked(cluster, nowMs)
+      return queueStatistics(...args)
+    }
+    return { cluster, check: (wasRepaired = true) => checkReplicas(cluster, () => [cluster.queue('q')], wasRepaired) }
+  }
+
+  test('a repair waits for the longest probation', async () => {
+    const { check } = excluding(250_000, (cluster, elapsedMs) => elapsedMs > 960_000 && cluster.synchronise('q'))
+
+    expect(await check()).toEqual(ok(undefined))
+  })
+
+  test('a repair names the node if it stays slow', async () => {
+    const { cluster, check } = excluding(70_000)
+    const healthy = cluster.app.health('a')
+    cluster.app.health = (id) => (id === 'c' ? { ...healthy, state: 'slow', part: 'disk' } : healthy)
+
+    expect(await check()).toMatchObject(failure('rejected', 'node rabbit@c is slow'))
+  })
+
+  test('a repair does not wait for a replica that lags for another reason', async () => {
+    const { cluster, check } = excluding(0)
+    cluster.statistics.clear()
+
+    expect(await check()).toMatchObject(failure('rejected', 'synchronisation has not finished'))
+  })
+
+  test('a rebalance without a repair does not wait', async () => {
+    const { check } = excluding(0, () => expect.unreachable())
+
+    expect(await check(false)).toMatchObject(failure('rejected', '2 of 3 replicas in sync'))
+  })
 })

@@ -9,7 +9,7 @@ import {
   replicaCount,
   replicasWanted,
 } from '@warren/model'
-import { COPY_MS_MAX, caughtUp, forEachQueue, moveEnded, synchronise } from '../queues/replica-progress.ts'
+import { COPY_MS_MAX, caughtUp, forEachQueue, moveEnded, slowReplicaOf, synchronise } from '../queues/replica-progress.ts'
 import { type ActionContext, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { pausingNodes } from './paused-copies.ts'
 
@@ -45,7 +45,7 @@ export async function checkReplicas(
   queues: () => readonly QueueRecord[],
   wasRepaired: boolean,
 ): Promise<Outcome<void>> {
-  await caughtUp(context, queues)
+  await caughtUp(context, queues, wasRepaired)
 
   const { app, log } = context
   const memberCount = nodeGroupCount(app.metadata.members())
@@ -73,6 +73,8 @@ function obstacleOf(queue: QueueRecord, wanted: number, app: ActionContext['app'
   if (down !== undefined) return `node ${down.name} is down; start it, or remove it with forget_cluster_node`
   const [short] = pausingNodes(app, queue).map((node) => metadata.member(node)?.name)
   if (short !== undefined) return `node ${short} is near a memory or disk alarm; free memory or disk space`
+  const slow = slowReplicaOf({ app }, queue)
+  if (slow !== undefined) return `node ${metadata.member(slow)?.name} is slow; repair or replace it`
   if (!wasRepaired) return 'run the command with --repair'
   if (replicaCount(queue) < wanted) return 'no further node is running and out of maintenance mode'
   return 'synchronisation has not finished; run the command again'

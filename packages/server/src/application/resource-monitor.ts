@@ -306,7 +306,6 @@ export class ResourceMonitor {
     if (this.#vhosts?.sampleMemory(headroomBytes, watermarkBytes) === true) this.#tellOthers()
 
     const nowMs = performance.now()
-    this.#setNear('memory', headroomBytes < watermarkBytes * NEAR_MEMORY_SHARE)
     if (nowMs - (this.#near.get('memory') ?? nowMs) >= NEAR_COLLECT_MS) {
       this.#near.set('memory', nowMs)
       this.#collectGarbage()
@@ -317,7 +316,8 @@ export class ResourceMonitor {
     if (isCausedByVhost) this.#collectGarbage()
 
     const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
-    this.#set('memory', (isScarce && !isContained) || isHeapFull || this.#isBacklogFull)
+    const isRaised = (isScarce && !isContained) || isHeapFull || this.#isBacklogFull
+    this.#set('memory', isRaised, headroomBytes < watermarkBytes * NEAR_MEMORY_SHARE)
   }
 
   #inUseBytes(): number {
@@ -406,11 +406,10 @@ export class ResourceMonitor {
     this.#asking = undefined
     this.#diskFreeBytes = free
     const { isDiskFull } = this.#stores
-    this.#set('disk', isDiskFull || (free !== undefined && free < diskFreeLimitBytes(this.#limits)))
     const headroomBytes = (free ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(this.#limits)
+    const nearBytes = Math.min((this.#vhosts?.diskMarginBytes ?? 0) + NEAR_DISK_BYTES, totalBytes * NEAR_DISK_SHARE_MAX)
+    this.#set('disk', isDiskFull || headroomBytes < 0, headroomBytes < nearBytes)
     if (this.#vhosts?.sampleDisk(headroomBytes) === true) this.#tellOthers()
-    const nearBytes = (this.#vhosts?.diskMarginBytes ?? 0) + NEAR_DISK_BYTES
-    this.#setNear('disk', headroomBytes < Math.min(nearBytes, totalBytes * NEAR_DISK_SHARE_MAX))
 
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
     if (isFull !== this.#isDiskFull) this.#logDiskState(isFull, free)
@@ -437,16 +436,11 @@ export class ResourceMonitor {
     for (const kind of KINDS) this.#block(kind, this.#raised.has(kind) || others.has(kind))
   }
 
-  #set(kind: Alarm, isRaised: boolean): void {
-    if (this.#raised.has(kind) === isRaised) return
-    if (isRaised) this.#raised.set(kind, Date.now())
+  #set(kind: Alarm, isRaised: boolean, isNear = false): void {
+    if (this.#raised.has(kind) === isRaised && this.#near.has(kind) === isNear) return
+    if (isRaised) this.#raised.getOrInsert(kind, Date.now())
     else this.#raised.delete(kind)
-    this.#tellOthers()
-  }
-
-  #setNear(kind: Alarm, isNear: boolean): void {
-    if (this.#near.has(kind) === isNear) return
-    if (isNear) this.#near.set(kind, performance.now())
+    if (isNear) this.#near.getOrInsert(kind, performance.now())
     else this.#near.delete(kind)
     this.#tellOthers()
   }

@@ -336,7 +336,8 @@ export class RunningApp implements AppControl {
     const record = this.#ledHere(uid)
     if (record === undefined) return undefined
     const { directory } = this.#application.broker
-    if (directory.isIdle(record)) return Object.assign({ activity: directory.activityOf(uid) }, IDLE_STATISTICS)
+    const exclusion = directory.excludesReplica(record) ? { excludesReplica: true } : undefined
+    if (directory.isIdle(record)) return Object.assign({ activity: directory.activityOf(uid) }, IDLE_STATISTICS, exclusion)
     const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) => {
       directory.get(record).statistics(resolve)
     })
@@ -353,6 +354,7 @@ export class RunningApp implements AppControl {
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
+      exclusion,
       isReplicated && queue !== undefined ? { replication: queue.replication() } : undefined,
     )
   }

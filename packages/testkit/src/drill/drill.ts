@@ -97,12 +97,7 @@ async function replaceNode(drill: Drill): Promise<void> {
   await drill.raises('BrokerReplicasMissing', 'BrokerQueueAtRisk')
   const findings = await first.mustCtl('list_findings')
   for (const { name } of QUEUES) assert.match(findings, new RegExp(`/: ${name}\t.*"ctl rebalance all --repair"`))
-  const repair = (): Promise<string> => drill.follow('BrokerReplicasMissing', first, 'rebalance all --repair')
-  // On a busy machine, a replica can fall out of sync while the command runs, which then asks to be repeated.
-  await repair().catch((error: unknown) => {
-    if (!String(error).includes('run the command again')) throw error
-    return repair()
-  })
+  await drill.follow('BrokerReplicasMissing', first, 'rebalance all --repair')
 }
 
 async function stopDestination(drill: Drill): Promise<void> {

@@ -310,6 +310,13 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#parts.mirrors.slowPeers.lateness.facts()
   }
 
+  /** LATE-1. Whether this leader keeps a replica of the queue out of its sync set, because that node was slow. */
+  excludesReplica(record: QueueRecord): boolean {
+    const { mirrors, syncSet } = record
+    if (syncSet.length > mirrors.length) return false // The common case.
+    return mirrors.some((node) => !syncSet.includes(node) && this.#parts.mirrors.slowPeers.lateness.excludes(record, node))
+  }
+
   get references(): MessageReferences {
     return this.#parts.mirrors.references
   }

@@ -42,6 +42,8 @@ async function open(dormantAfterMs = Number.POSITIVE_INFINITY) {
 test('a quorum queue confirms without an excluded node, and a mirrored queue waits for it (LATE-1)', async () => {
   const { cluster, quorum, idle, mirrored, publish, syncSetOf, exclude } = await open()
   await exclude()
+  const { directory } = cluster.node('a')
+  expect([quorum, idle].map((uid) => directory.excludesReplica(cluster.record('a', uid)))).toEqual([true, false])
   cluster.network.port('c').hold('a')
   expect((await publish(quorum)).state).toBe('a')
   expect(cluster.node('c').directory.replicaSize(quorum), 'the replica still gets messages').toBe(4)
