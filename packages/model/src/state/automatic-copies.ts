@@ -12,8 +12,11 @@ import { needsMajority } from '../schema/queue-types.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 
-/** AUTOCOPY-1 */
-export function syncsAutomatically({ settings: { mirroring } }: QueueRecord, featureFlags: ReadonlySet<string>): boolean {
+/** AUTOCOPY-1. A quorum queue or stream always does. */
+export function syncsAutomatically(
+  { settings: { mirroring } }: QueueRecord,
+  featureFlags: ReadonlySet<string>,
+): boolean {
   if (mirroring === undefined) return false
   const { syncMode } = mirroring
   return syncMode === undefined ? hasCapability(featureFlags, 'syncsMirrorsByDefault') : syncMode === 'automatic'

@@ -105,10 +105,13 @@ function pausedSyncFindings(app: AppControl): readonly Finding[] {
   if (nearAlarm.length === 0) return []
   const lagging = app.metadata.queuesNotAlone().filter(({ mirrors, syncSet }) => syncSet.length <= mirrors.length)
   const paused = lagging.flatMap((queue) => pausingNodes(app, queue, nearAlarm))
-  return Array.from(Map.groupBy(paused, (id) => id), ([id, { length }]) => {
-    const facts = { resources: [...(app.health(id).nearAlarms ?? [])], queues: length }
-    return findingOf('sync_paused', { kind: 'node', name: app.metadata.member(id)?.name ?? id }, facts)
-  })
+  return Array.from(
+    Map.groupBy(paused, (id) => id),
+    ([id, { length }]) => {
+      const facts = { resources: [...(app.health(id).nearAlarms ?? [])], queues: length }
+      return findingOf('sync_paused', { kind: 'node', name: app.metadata.member(id)?.name ?? id }, facts)
+    },
+  )
 }
 
 /** The members as this node sees them. */

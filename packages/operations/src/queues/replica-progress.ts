@@ -81,7 +81,12 @@ async function isMovePaused(context: ActionContext, { leader, uid }: QueueRecord
  * synchronisation has been cancelled, the queue is gone, the application has stopped, `timeoutMs` has passed, or the
  * queue `mustWait`.
  */
-export async function synchronise(context: ActionContext, uid: QueueUid, timeoutMs: number, mustWait = (_queue: QueueRecord): boolean => false): Promise<void> {
+export async function synchronise(
+  context: ActionContext,
+  uid: QueueUid,
+  timeoutMs: number,
+  mustWait = (_queue: QueueRecord): boolean => false,
+): Promise<void> {
   const { app, node } = context
   const deadlineMs = performance.now() + timeoutMs
   let asked: QueueRecord | undefined
@@ -137,14 +142,20 @@ export async function caughtUp(
   }
 }
 
-async function excludingQueues(context: ActionContext, queues: readonly QueueRecord[]): Promise<readonly QueueRecord[]> {
+async function excludingQueues(
+  context: ActionContext,
+  queues: readonly QueueRecord[],
+): Promise<readonly QueueRecord[]> {
   const lagging = queues.filter((queue) => countLagging(context, queue) > 0)
   const numbers = await queueNumbers(context, lagging, { contents: false, warnings: [] })
   return lagging.filter(({ uid }) => numbers.get(uid)?.excludesReplica === true)
 }
 
 /** A node that is slow or hung at present, and whose replica is out of sync. */
-export function slowReplicaOf({ app }: Pick<ActionContext, 'app'>, { mirrors, syncSet }: QueueRecord): NodeId | undefined {
+export function slowReplicaOf(
+  { app }: Pick<ActionContext, 'app'>,
+  { mirrors, syncSet }: QueueRecord,
+): NodeId | undefined {
   return mirrors.find((node) => !syncSet.includes(node) && app.health(node).state !== 'healthy')
 }
 

@@ -9,7 +9,14 @@ import {
   replicaCount,
   replicasWanted,
 } from '@warren/model'
-import { COPY_MS_MAX, caughtUp, forEachQueue, moveEnded, slowReplicaOf, synchronise } from '../queues/replica-progress.ts'
+import {
+  COPY_MS_MAX,
+  caughtUp,
+  forEachQueue,
+  moveEnded,
+  slowReplicaOf,
+  synchronise,
+} from '../queues/replica-progress.ts'
 import { type ActionContext, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { pausingNodes } from './paused-copies.ts'
 

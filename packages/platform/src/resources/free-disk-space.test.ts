@@ -4,7 +4,11 @@ import { freeSpaceOf } from './free-disk-space.ts'
 const COUNTS = { blocks: 100, bfree: 20, bavail: 10, bsize: 1_048_576 }
 
 test('free space is counted in fragments, not in the preferred I/O size', () => {
-  expect(freeSpaceOf({ ...COUNTS, frsize: 4096 })).toEqual({ availableBytes: 40_960, freeBytes: 81_920, totalBytes: 409_600 })
+  expect(freeSpaceOf({ ...COUNTS, frsize: 4096 })).toEqual({
+    availableBytes: 40_960,
+    freeBytes: 81_920,
+    totalBytes: 409_600,
+  })
 })
 
 test('the block size is used if no fragment size is reported', () => {

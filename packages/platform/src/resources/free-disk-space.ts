@@ -20,5 +20,7 @@ export async function freeDiskSpace(path: string): Promise<FreeDiskSpace | undef
 /** Blocks are counted in units of `frsize`. `bsize` is the preferred I/O size: 256 times larger on Docker Desktop's shares. */
 export function freeSpaceOf({ blocks, bfree, bavail, bsize, frsize }: BlockCounts): FreeDiskSpace | undefined {
   const blockBytes = frsize || bsize
-  return blocks === 0 ? undefined : { availableBytes: bavail * blockBytes, freeBytes: bfree * blockBytes, totalBytes: blocks * blockBytes }
+  return blocks === 0
+    ? undefined
+    : { availableBytes: bavail * blockBytes, freeBytes: bfree * blockBytes, totalBytes: blocks * blockBytes }
 }

@@ -337,7 +337,8 @@ export class RunningApp implements AppControl {
     if (record === undefined) return undefined
     const { directory } = this.#application.broker
     const exclusion = directory.excludesReplica(record) ? { excludesReplica: true } : undefined
-    if (directory.isIdle(record)) return Object.assign({ activity: directory.activityOf(uid) }, IDLE_STATISTICS, exclusion)
+    if (directory.isIdle(record))
+      return Object.assign({ activity: directory.activityOf(uid) }, IDLE_STATISTICS, exclusion)
     const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) => {
       directory.get(record).statistics(resolve)
     })

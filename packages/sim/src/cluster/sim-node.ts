@@ -2,7 +2,7 @@
  * One real node on simulated ports. The server's `ApplicationRunner` starts, stops and restarts its application, with
  * Raft, `node.json` and all logs on a simulated disk. This class is the machine and the process supervisor.
  */
-import type { LocalMember, MetadataService, Peer, RaftRecovery, RaftStore } from '@warren/cluster'
+import type { LocalMember, MetadataService, OwnVitals, Peer, RaftRecovery, RaftStore } from '@warren/cluster'
 import {
   DiskFullError,
   errorMessage,
@@ -470,11 +470,7 @@ export class SimNode {
       openServices: (parts, onStop) => {
         const host = this.#openBroker(parts, onStop)
         const { broker } = host
-        return {
-          host,
-          broker,
-          vitals: () => ({ connections: broker.connectionCount + this.idleConnections, alarms: [], nearAlarms: this.nearAlarms }),
-        }
+        return { host, broker, vitals: () => this.#vitals(broker.connectionCount) }
       },
       createListeners: ({ host }, fence, onStop) => {
         host.fence = fence
@@ -488,6 +484,10 @@ export class SimNode {
         return { ...started, host }
       },
     })
+  }
+
+  #vitals(connectionCount: number): OwnVitals {
+    return { connections: connectionCount + this.idleConnections, alarms: [], nearAlarms: this.nearAlarms }
   }
 
   #found(self: LocalMember, store: RaftStore): Promise<RaftRecovery> {

@@ -27,9 +27,14 @@ export const MAINTENANCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('growth', 'packages/broker/src/queues/mirror/mirror-fill.ts', COPIES, {
     'copies-into-an-alarm': ['isPaused ? 0 : ', '', 'AUTOCOPY-2'],
   }),
-  ...faultsIn('growth', 'packages/streams/src/leader/replica-feed.ts', 'packages/streams/src/leader/paused-growth.test.ts', {
-    'copies-a-stream-into-an-alarm': ['if (this.isPaused) {', 'if (false) {', 'AUTOCOPY-2'],
-  }),
+  ...faultsIn(
+    'growth',
+    'packages/streams/src/leader/replica-feed.ts',
+    'packages/streams/src/leader/paused-growth.test.ts',
+    {
+      'copies-a-stream-into-an-alarm': ['if (this.isPaused) {', 'if (false) {', 'AUTOCOPY-2'],
+    },
+  ),
   ...faultsIn('growth', 'packages/model/src/state/placement.ts', STAND_INS, {
     'removes-a-mirror-before-its-replacement': [' || kept.includes(node)', '', 'PLACE-15'],
   }),

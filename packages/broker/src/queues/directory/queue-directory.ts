@@ -314,7 +314,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   excludesReplica(record: QueueRecord): boolean {
     const { mirrors, syncSet } = record
     if (syncSet.length > mirrors.length) return false // The common case.
-    return mirrors.some((node) => !syncSet.includes(node) && this.#parts.mirrors.slowPeers.lateness.excludes(record, node))
+    return mirrors.some(
+      (node) => !syncSet.includes(node) && this.#parts.mirrors.slowPeers.lateness.excludes(record, node),
+    )
   }
 
   get references(): MessageReferences {

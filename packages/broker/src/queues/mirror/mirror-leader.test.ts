@@ -54,7 +54,12 @@ function open(record: object = {}, count = 0) {
     messageLog: { isInMemory: () => true, locate() {}, located },
     clock: time,
     timers: time,
-    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) } }),
+    slowPeers: new SlowPeers({
+      clock: time,
+      timers: time,
+      turn: {},
+      metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) },
+    }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
     fence: { hasPassed: () => true },

@@ -39,7 +39,12 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     nodeId: A,
     clock: time,
     timers: time,
-    slowPeers: new SlowPeers({ clock: time, timers: time, turn: {}, metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) } }),
+    slowPeers: new SlowPeers({
+      clock: time,
+      timers: time,
+      turn: {},
+      metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) },
+    }),
     messageLog: {
       isInMemory: () => true,
       locate() {},

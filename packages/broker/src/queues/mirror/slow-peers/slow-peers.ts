@@ -41,7 +41,7 @@ export class SlowPeers {
     return record.move !== undefined || syncsAutomatically(record, this.#metadata.current.featureFlags)
   }
 
-  /** AUTOCOPY-2 */
+  /** Whether the copy to this mirror waits, because a node is near an alarm (AUTOCOPY-2). */
   isCopyPaused(record: QueueRecord, node: NodeId): boolean {
     return isCopyPaused(record, node, this.#metadata.current.featureFlags, this.#isNearAlarm)
   }
