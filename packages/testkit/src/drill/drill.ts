@@ -96,7 +96,8 @@ async function replaceNode(drill: Drill): Promise<void> {
   await drill.clears('BrokerNodeDown')
   await drill.raises('BrokerReplicasMissing', 'BrokerQueueAtRisk')
   const findings = await first.mustCtl('list_findings')
-  for (const { name } of QUEUES) assert.match(findings, new RegExp(`/: ${name}\t.*"ctl rebalance all --repair"`))
+  const groups = QUEUES.filter(({ name }) => name !== 'mirrored') // A mirror is synchronised automatically.
+  for (const { name } of groups) assert.match(findings, new RegExp(`/: ${name}\t.*"ctl rebalance all --repair"`))
   await drill.follow('BrokerReplicasMissing', first, 'rebalance all --repair')
 }
 
