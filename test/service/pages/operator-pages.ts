@@ -89,7 +89,7 @@ const PLAYS: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
     await one.run('cp -p /etc/warren/*.pem /srv/shared/')
     await onEach(nodes, 'cp -p /srv/shared/*.pem /etc/warren/ && systemctl stop warren')
     for (const machine of nodes)
-      await machine.run('cat >>/etc/warren/warren.conf', {}, `${example('tls.md', 'TLS between nodes')}\n`)
+      await machine.run('cat >>/etc/warren/warren.conf', {}, `${example('tls.md', 'Certificates between nodes')}\n`)
     await onEach(nodes, 'warren --check && systemctl start warren')
     await one.run(`ctl await_online_nodes 3 && cd /etc/warren
       ctl -n rabbit@node-2 --tls-cacertfile ca.pem --tls-certfile hare.pem --tls-keyfile hare-key.pem ping`)
