@@ -1,5 +1,12 @@
 export { Cookie } from './auth/cookie.ts'
-export type { ControlHandler, ControlReply, ControlRequest, Json, UsageReason } from './control/control-handler.ts'
+export {
+  CHECKED_PREFIX,
+  type ControlHandler,
+  type ControlReply,
+  type ControlRequest,
+  type Json,
+  type UsageReason,
+} from './control/control-handler.ts'
 export { DataChannel } from './control/data-channel.ts'
 export { type EncryptionPolicy, PeerEndpoint } from './peer-endpoint.ts'
 export { type ChainExpiry, chainOf, expiryOf, firstExpiry, latestFirst } from './tls/certificate-chain.ts'

@@ -1,24 +1,23 @@
 /** Dry runs and confirmed requests of ctl. */
 import { EXCEEDED_TEXT, type Intent, type Verdict } from '@warren/operations'
-import type { ControlReply, ControlRequest } from '@warren/rpc'
+import { CHECKED_PREFIX, type ControlReply, type ControlRequest } from '@warren/rpc'
 import { CommandRefusal, type ControlCommand, done, flagOption, textOption } from './command.ts'
 import { invalidOption, refused, usage } from './failures.ts'
-
-/** An older node would ignore the options, so ctl sends them with a command name that it refuses. */
-const PREFIX = 'checked:'
 
 export function withoutPrefix(request: ControlRequest): ControlRequest {
   // The ctl of 0.7.0 sends `change_queue --dry-run` under this name.
   if (request.command === 'check_queue_change') {
     return { ...request, command: 'change_queue', options: { ...request.options, 'dry-run': true } }
   }
-  return request.command.startsWith(PREFIX) ? { ...request, command: request.command.slice(PREFIX.length) } : request
+  return request.command.startsWith(CHECKED_PREFIX)
+    ? { ...request, command: request.command.slice(CHECKED_PREFIX.length) }
+    : request
 }
 
 /** Throws CommandRefusal if the command would ignore the dry run or the confirmation. */
 export function intentOf(sent: ControlRequest, command: ControlCommand): Intent | undefined {
   const confirmation = textOption(sent, 'confirmation')
-  if (confirmation === undefined && !sent.command.startsWith(PREFIX)) return undefined
+  if (confirmation === undefined && !sent.command.startsWith(CHECKED_PREFIX)) return undefined
   if (command.hasDryRun !== true) throw new CommandRefusal(invalidOption(confirmation ? 'confirmation' : 'dry-run'))
   if (flagOption(sent, 'dry-run') === (confirmation !== undefined)) {
     throw new CommandRefusal(usage('give either --dry-run or --confirmation.'))

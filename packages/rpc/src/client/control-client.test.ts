@@ -163,3 +163,13 @@ test.each(['row', 'value'])('a %s that cannot be encoded ends the command, not t
   expect((await run(node)).result.ok).toBe(false)
   expect((await run(node, { command: 'ping' })).result).toEqual({ ok: true, value: 'pong' })
 })
+
+test.each([
+  ['checked:change_password', []],
+  ['change_password', ['alice', 'secret']],
+])('a node that reports no release receives %s with the arguments %j', async (command, expected) => {
+  const node = await nodeWith(async (request) => ({ kind: 'ok', value: request.arguments }))
+
+  const { result } = await run(node, { command, arguments: ['alice', 'secret'] })
+  expect(result).toEqual({ ok: true, value: expected })
+})

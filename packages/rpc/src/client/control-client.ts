@@ -2,7 +2,7 @@
 import { afterLongDelay, fail, type NodeId, type NodeName, ok, type Result, type Timer } from '@warren/kernel'
 import { Cookie } from '../auth/cookie.ts'
 import { type DialError, dial } from '../connect/dial.ts'
-import type { ControlRequest, Json, UsageReason } from '../control/control-handler.ts'
+import { CHECKED_PREFIX, type ControlRequest, type Json, type UsageReason } from '../control/control-handler.ts'
 import { DataChannel } from '../control/data-channel.ts'
 import { decodeFrame, encodeFrame } from '../control/execute-wire.ts'
 import { type ByteStream, EXECUTE_PATH } from '../streams/byte-stream.ts'
@@ -92,17 +92,25 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
       openCall: (call) => new CallStream(call),
       listener: {
         onFailed: (error) => finish(fail(failureOf(error, host, port))),
-        onOpen: (opened) => {
+        onOpen: (opened, peer) => {
           stream = opened
           opened.listener = {
             onMessage: (message) => receive(message, options.onRow, channel, finish),
             onEnd: (end) => finish(fail({ kind: 'connectionLost', text: end.text })),
           }
-          opened.send(encodeFrame({ kind: 'request', request: options.request }))
+          opened.send(encodeFrame({ kind: 'request', request: requestFor(peer.release, options.request) }))
         },
       },
     })
   })
+}
+
+/**
+ * Only a node of 0.7.0 reports no release. It refuses a checked command by its name, but would write the arguments to its
+ * audit log, because it cannot know that they include a password.
+ */
+function requestFor(release: string | undefined, request: ControlRequest): ControlRequest {
+  return release === undefined && request.command.startsWith(CHECKED_PREFIX) ? { ...request, arguments: [] } : request
 }
 
 function receive(

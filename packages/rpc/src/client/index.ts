@@ -1,5 +1,5 @@
 export { Cookie } from '../auth/cookie.ts'
-export type { ControlRequest, Json, UsageReason } from '../control/control-handler.ts'
+export { CHECKED_PREFIX, type ControlRequest, type Json, type UsageReason } from '../control/control-handler.ts'
 export type { DataChannel } from '../control/data-channel.ts'
 export type { TlsFiles } from '../tls/certificate-check.ts'
 export { readTlsFiles } from '../tls/tls-files.ts'

@@ -29,3 +29,6 @@ export interface ControlRequest {
   readonly options: Readonly<Record<string, string | number | boolean>>
   readonly columns?: readonly string[]
 }
+
+/** Begins the command name of a dry run or a confirmed request. An older node would ignore their options, but refuses the name. */
+export const CHECKED_PREFIX = 'checked:'

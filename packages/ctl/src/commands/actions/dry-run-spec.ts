@@ -1,5 +1,5 @@
 /** `--dry-run` and `--confirmation`, which every command has whose action can destroy messages or access. */
-import type { Json } from '@warren/rpc/client'
+import { CHECKED_PREFIX, type Json } from '@warren/rpc/client'
 import { isFacts } from '../../output/facts.ts'
 import type { CommandSpec, Invocation, OptionSpec, PartialSpec } from '../../spec/command-spec.ts'
 
@@ -22,7 +22,7 @@ export function withDryRunOptions(spec: PartialSpec): PartialSpec {
 export function specFor(spec: CommandSpec, options: Invocation['options']): CommandSpec {
   const isDryRun = options['dry-run'] === true && spec.options.includes(DRY_RUN)
   if (!isDryRun && !(spec.hasDryRun === true && 'confirmation' in options)) return spec
-  const requestName = (invocation: Invocation): string => `checked:${spec.requestName?.(invocation) ?? spec.name}`
+  const requestName = (invocation: Invocation): string => CHECKED_PREFIX + (spec.requestName?.(invocation) ?? spec.name)
   if (!isDryRun) return { ...spec, requestName }
   const { banner: _banner, risks: _risks, exitCodeOf: _exitCodeOf, whileDown: _whileDown, ...others } = spec
   return { ...others, requestName, result: { kind: 'facts', text: effectsText } }
