@@ -68,6 +68,7 @@ describe('the receipt of DISCONNECT reports the outcome of the messages that hav
   test.each([
     ['in transit', {}],
     ['unsent', {}],
+    ['in transit', { mirrors: ['b'] }],
     ['in transit', STREAM],
   ])('messages that were %s outlast the node of a queue with %j', async (stage, facts) => {
     const { cluster, client, declare } = await disconnectInStall(stage, facts)

@@ -13,7 +13,7 @@
  * before an absence stays refused after its node has returned.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
  * PRODUCER-6 Messages that `mayWait` have batches of their own, which stay while the stream is unavailable, and block no
- * publisher meanwhile. If this node stops then, they join its waiting publishes on disk.
+ * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk.
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
@@ -315,7 +315,7 @@ export class StreamProducer {
 
   /** If the stream was deleted on request, pending publishes are confirmed, as for a queue. */
   close(error: QueueError, confirmsAll: boolean): void {
-    if (error.kind !== 'notFound' && this.#stalledSinceMs !== undefined) this.#saveWaiting()
+    if (error.kind !== 'notFound') this.#saveWaiting()
     this.#state = 'closed'
     if (error.kind === 'notFound') this.#closeCause = confirmsAll ? 'queueDeleted' : 'leaderUnreachable'
     if (confirmsAll) this.#confirms.settle(Number.POSITIVE_INFINITY)

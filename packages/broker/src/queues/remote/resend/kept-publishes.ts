@@ -19,13 +19,12 @@ export function keepWaiting(unconfirmed: UnconfirmedPublishes, reject: (sequence
   return bytes
 }
 
-/** The publishes from the sequence `first` on that may wait. Each message is valid until the next one is asked for. */
+/** The publishes that may wait. Each message is valid until the next one is asked for. */
 export function* eachWaiting(
   unconfirmed: UnconfirmedPublishes,
-  first: number,
   nowMs: number,
 ): Iterable<readonly [sequence: number, message: MessageRef]> {
-  for (let sequence = first; sequence < unconfirmed.next; sequence += 1) {
+  for (let sequence = unconfirmed.oldest; sequence < unconfirmed.next; sequence += 1) {
     const isWaiting = (unconfirmed.flagsOf(sequence) & MAY_WAIT) !== 0 && !unconfirmed.isPagedOut(sequence)
     if (isWaiting && unconfirmed.find(sequence, nowMs)) yield [sequence, unconfirmed.found]
   }

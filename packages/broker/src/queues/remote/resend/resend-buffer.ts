@@ -329,8 +329,8 @@ export class ResendBuffer implements GateWaiter {
   /** The application stops. */
   close(): void {
     const { waiting, time } = this.#resendBuffers
-    const first = this.#target === undefined ? this.#unconfirmed.oldest : this.#cursor
-    for (const [sequence, message] of eachWaiting(this.#unconfirmed, first, time.nowMs))
+    // The stop has waited for the answers of a leader that works, so the leader of these publishes may never store them.
+    for (const [sequence, message] of eachWaiting(this.#unconfirmed, time.nowMs))
       if (waiting.keep([this.uid], message)) this.#settle(sequence, sequence + 1, undefined)
     this.#close('maintenance')
   }
