@@ -22,6 +22,7 @@ export const LONG: readonly string[] = [
   'packages/amqp/src/channel/publishing/delayed.test.ts',
   'packages/amqp/src/channel/publishing/group-commit.test.ts',
   'packages/amqp/src/channel/publishing/large-commit.test.ts',
+  'packages/amqp/src/channel/publishing/outages.test.ts',
   'packages/amqp/src/channel/publishing/publisher.test.ts',
   'packages/amqp/src/channel/publishing/staged-commit.test.ts',
   'packages/amqp/src/channel/publishing/stalls.test.ts',

@@ -166,6 +166,8 @@ export class FakeApp implements AppControl {
     closeConnection: (serial, reason) => this.closed.push({ serial, reason }) > 0,
     forEachUnacked: () => undefined,
     listLateDeliveries: () => [],
+    listWaitingPublishes: () => [],
+    purgeWaitingPublishes: () => 0,
     refusalHistory: new RefusalHistory({ nowMs: () => 0, wallMs: () => 0 }),
   }
   lastLogins(): ReturnType<AppControl['lastLogins']> {

@@ -72,6 +72,8 @@ export type Queue = ObjectName &
     readonly findings?: readonly Pick<ListedFinding, 'type' | 'code' | 'severity'>[]
     /** Only for a queue that is down, and in lists only if `columns` names it. */
     readonly last_known_size?: LastKnownSize
+    /** The publishes without confirms that wait on other nodes, if any do. Shown like `last_known_size`. */
+    readonly waiting_publishes?: { readonly messages: number; readonly bytes: number }
     readonly oldest_message_age_seconds?: number | null
     /** In milliseconds since 1970. Null if there has been none since `activity_known_since`. */
     readonly last_publish_at?: number | null

@@ -346,6 +346,8 @@ export class OperatorCluster {
         listVhostUse: none,
         forEachUnacked: none,
         listLateDeliveries: () => [],
+        listWaitingPublishes: () => [],
+        purgeWaitingPublishes: () => 0,
         refusalHistory: new RefusalHistory({ nowMs: () => 0, wallMs: () => 0 }),
       },
       savedMessages: { keptCount: () => 0 },

@@ -11,6 +11,7 @@ import type {
   StreamClientFacts,
   Turn,
   UnackedDelivery,
+  WaitingFacts,
 } from '@warren/broker'
 import type { MetadataAccess, VhostAlarm } from '@warren/cluster'
 import type { Decompress } from '@warren/codec'
@@ -361,6 +362,16 @@ export class Broker {
     const late: LateChannelDelivery[] = []
     for (const channel of this.#channels()) for (const delivery of channel.lateDeliveries(nowMs)) late.push(delivery)
     return late
+  }
+
+  /** The publishes without confirms that wait on this node, by queue. */
+  listWaitingPublishes(): readonly WaitingFacts[] {
+    return this.directory.dispatcher.waiting.facts()
+  }
+
+  /** Returns the number of dropped messages. */
+  purgeWaitingPublishes(uid: QueueUid): number {
+    return this.directory.dispatcher.waiting.purge(uid)
   }
 
   /** This node's share of the limited resources of vhosts and users. O(owners + queues in use). */

@@ -207,7 +207,7 @@ export class ScriptedNode {
       },
       dispatcher: {
         publish: (targets, _count, message, tracker, seqNo) => this.#dispatch(targets, message, tracker, seqNo),
-        waiting: { isEmpty: true, hasUnroutedCapacity: () => false },
+        waiting: { isEmpty: true, hasUnroutedCapacity: () => false, purge: () => 0 },
         wouldWait: () => false,
         reachesNoneNow: () => false,
         delayFor: (headers) => delayOf(headers, time.wallMs()),

@@ -28,6 +28,7 @@ import {
   removeReplica,
   shrinkQueues,
   syncMirrors,
+  waitingPublishesOf,
 } from '@warren/operations'
 import { z } from 'zod'
 import {
@@ -159,8 +160,16 @@ async function queuesReply(call: Call): Promise<Reply> {
   const ownerOf = await ownerDetails(call, isPlain ? [] : records)
   const findingsOf = await findingFields(call)
   const lastSizeOf = await lastSizeFields(call, isNamedColumn(query, 'last_known_size') ? records : [])
+  const waitingOf = await waitingFields(call, isNamedColumn(query, 'waiting_publishes') ? records : [])
   const show = (view: QueueView): JsonObject => {
-    if (!isPlain) return { ...queueJson(view, growthOf), ...ownerOf(view), ...findingsOf(view), ...lastSizeOf(view) }
+    if (!isPlain)
+      return {
+        ...queueJson(view, growthOf),
+        ...ownerOf(view),
+        ...findingsOf(view),
+        ...lastSizeOf(view),
+        ...waitingOf(view),
+      }
     return { ...(hasTotals ? withTotals(view) : queueWithoutStatistics(view)), ...findingsOf(view) }
   }
   const contents = !isPlain && hasColumn(query, CONTENTS_KEYS)
@@ -237,6 +246,14 @@ async function lastSizeFields(call: Call, records: readonly QueueRecord[]): Prom
   }
 }
 
+async function waitingFields(call: Call, records: readonly QueueRecord[]): Promise<(view: QueueView) => JsonObject> {
+  const sums = await waitingPublishesOf(call, records)
+  return ({ record }) => {
+    const waiting = sums.get(record.uid)
+    return waiting === undefined ? {} : { waiting_publishes: waiting }
+  }
+}
+
 async function ordered(
   call: Call,
   records: readonly QueueRecord[],
@@ -263,7 +280,10 @@ async function showQueue(call: Call): Promise<Reply> {
   const viewOf = await queueViews(call, [record], { contents: true })
   const view = viewOf(record)
   const shown = { ...queueJson(view, call.growthOf), ...(await ownerDetails(call, [record]))(view) }
-  if (view.isDown) return json({ ...shown, ...(await lastSizeFields(call, [record]))(view) })
+  if (view.isDown) {
+    const [lastSizeOf, waitingOf] = await Promise.all([lastSizeFields(call, [record]), waitingFields(call, [record])])
+    return json({ ...shown, ...lastSizeOf(view), ...waitingOf(view) })
+  }
   const consumers = await call.app.queueConsumers(record)
   const known = consumers.ok ? consumers.value : []
   const tagOf = (consumer: (typeof known)[number] | undefined) => consumer?.consumerTag ?? null

@@ -4,6 +4,7 @@ import type { MemberRecord } from '@warren/model'
 import { z } from 'zod'
 import { deletionCause, removalLosses, standbyWarnings } from '../node/member-removal.ts'
 import type { MembershipControl } from '../node/node-control.ts'
+import { heldByMember } from '../queues/waiting-publishes.ts'
 import { type ActionContext, defineAction, type Outcome, refusal, seesVhost } from '../registry/action.ts'
 import {
   combinedEffects,
@@ -68,7 +69,9 @@ export async function removalEffects(context: RemovalContext, member: MemberReco
       : []),
     ...(member.running ? [`node ${member.name} must be stopped before it can be removed`] : []),
   ].map((note) => `${note}.`)
-  const found = combinedEffects(staleness, { objects, notes }, await removedQueues(context, deletions))
+  const running = context.node.app()
+  const held = running === undefined ? {} : await heldByMember({ node: context.node, app: running }, member)
+  const found = combinedEffects(staleness, { objects, notes }, await removedQueues(context, deletions), held)
   return visibleEffects(context, found)
 }
 

@@ -45,6 +45,7 @@ import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
 import { policyFindings, stateFindings } from './state-findings.ts'
+import { waitingFindings } from './waiting-findings.ts'
 import { workerFindings } from './worker-findings.ts'
 
 /** Per response. */
@@ -242,7 +243,11 @@ export const workersOfQueue = defineAction({
     const queue = place.app.metadata.queueByUid(uid)
     const isOfQueue = ({ object }: Finding): boolean =>
       object.kind === 'queue' && object.vhost === queue?.vhost && object.name === queue.name
-    return ok([...workerFindings(place), ...nackFindings(place)].filter(isOfQueue).map(encodeFinding))
+    return ok(
+      [...workerFindings(place), ...nackFindings(place), ...waitingFindings(place)]
+        .filter(isOfQueue)
+        .map(encodeFinding),
+    )
   },
 })
 

@@ -63,6 +63,7 @@ export const NODE_FINDINGS = {
   commits_blocked: 'warning',
   old_transaction: 'warning',
   publishes_nacked: 'warning',
+  publishes_waiting: 'warning',
   shovel_queue_full: 'warning',
   shovel_queue_refused: 'warning',
   no_consumers: 'warning',

@@ -18,6 +18,7 @@ import { type Finding, findingOf } from './finding.ts'
 import { linkFindings, shovelFindings, shovelQueueFindings } from './link-findings.ts'
 import { nackFindings } from './nack-findings.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
+import { waitingFindings } from './waiting-findings.ts'
 import { workerFindings } from './worker-findings.ts'
 
 /** Far more than NTP leaves, and than the delay of a heartbeat that still counts. */
@@ -50,6 +51,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
     ...futureStreamFindings(app),
     ...workerFindings({ app, node }),
     ...nackFindings({ app, node }),
+    ...waitingFindings({ app, node }),
     ...shovelFindings({ app, node }),
     ...shovelQueueFindings({ app, node }),
     ...linkFindings({ app, node }),

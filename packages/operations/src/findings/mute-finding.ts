@@ -21,6 +21,7 @@ const MUTABLE_TYPES = [
   'damaged',
   'dead_letters_blocked',
   'publishes_nacked',
+  'publishes_waiting',
   'no_consumers',
   'stuck',
   'redelivery_loop',

@@ -93,6 +93,8 @@ export interface SavedOnDisk {
   /** A queue or a stream. */
   readonly queue: string
   readonly messages: number
+  /** Defined for publishes without confirms that wait for this queue. `queue` is then only a description. */
+  readonly waitsFor?: QueueUid
 }
 
 export type ResetRefusal =
@@ -165,6 +167,8 @@ export type ClientControl = Pick<
   | 'closeConnection'
   | 'forEachUnacked'
   | 'listLateDeliveries'
+  | 'listWaitingPublishes'
+  | 'purgeWaitingPublishes'
   | 'refusalHistory'
 >
 

@@ -1,11 +1,15 @@
 /** Purges queues for ctl. The HTTP API purges through a session of its user, as RabbitMQ does. */
 import type { QueueError } from '@warren/broker'
-import { assertNever } from '@warren/kernel'
+import { assertNever, ok } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
 import type { AppControl } from '../node/node-control.ts'
 import { type ActionContext, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
-import { confirmedRange } from '../registry/counted-range.ts'
+import { confirmedRange, messagesText } from '../registry/counted-range.ts'
+import { combinedEffects, type FoundEffects } from '../registry/effects.ts'
 import { purgeCounted, purgeEffects } from './purge-effects.ts'
+import { purgeWaiting, waitingEffect, waitingPublishesOf } from './waiting-publishes.ts'
+
+const PURGED = 'the queue is purged'
 
 export const purgeQueue = defineQueueAction({
   name: 'purgeQueue',
@@ -13,15 +17,21 @@ export const purgeQueue = defineQueueAction({
   changesMessages: true,
   destroys: true,
   permission: { tag: 'management', queue: 'read' },
-  dryRun: (context, _input, queue) =>
-    purgeRefusal(context, queue) ?? purgeEffects(context, queue, 'the queue is purged'),
+  dryRun: (context, _input, queue) => purgeRefusal(context, queue) ?? effectsWithWaiting(context, queue),
   async run(context, _input, queue) {
     const { app } = context
     const range = purgeRefusal(context, queue) ?? confirmedRange(context, queue)
     if (!range.ok) return range
     if (range.value !== undefined) return purgeCounted(context, queue, range.value)
+
+    // The waiting publishes go first, because they would otherwise move into the queue between the two steps.
+    const waitingCount = await purgeWaiting(context, queue)
     const outcome = await app.purgeQueue(queue)
-    return outcome.ok ? outcome : queueRefusal(app, queue, outcome.error)
+    if (outcome.ok) return ok(outcome.value + waitingCount)
+    if (waitingCount === 0) return queueRefusal(app, queue, outcome.error)
+    return unavailable(
+      `dropped ${messagesText(waitingCount)} that waited for the queue, but the queue itself is unavailable`,
+    )
   },
   commands: [
     {
@@ -33,6 +43,21 @@ export const purgeQueue = defineQueueAction({
     },
   ],
 })
+
+/** A purge that is confirmed for a counted range leaves the waiting publishes, which are behind that range. */
+async function effectsWithWaiting(context: ActionContext, queue: QueueRecord): Promise<Outcome<FoundEffects>> {
+  const [found, waiting] = await Promise.all([
+    purgeEffects(context, queue, PURGED),
+    waitingPublishesOf(context, [queue]),
+  ])
+  const count = waiting.get(queue.uid)?.messages
+  if (!found.ok || count === undefined) return found
+  const note = `${messagesText(count)} without confirms will still arrive, unless the queue is purged without a confirmation.`
+  const isCounted = found.value.positions !== undefined
+  return ok(
+    combinedEffects(found.value, isCounted ? { notes: [note] } : { messages: [waitingEffect(queue, count, PURGED)] }),
+  )
+}
 
 function purgeRefusal({ user }: ActionContext, { name, exclusiveOwner }: QueueRecord): Outcome<never> | undefined {
   if (!roleOf(name).isReadable) return refusal('rejected', 'Commit or roll back the transactions instead')

@@ -213,11 +213,13 @@ export function purgeQueue(scope: ChannelScope, name: string, done: (messageCoun
   const grant = scope.host.grants.authorize('read', 'queue', name)
   if (!roleOf(name).isReadable) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
   const queue = openQueue(scope, grant)
+  // The client's earlier publishes may still wait on this node.
+  const waitingCount = queue.takesPublishes ? scope.broker.dispatcher.waiting.purge(queue.record.uid) : 0
   scope.begin()
   queue.purge((result) => {
     scope.finish(() => {
       if (!result.ok) throw queueRefusal(scope, queue.record, result.error)
-      done(result.value)
+      done(result.value + waitingCount)
     })
   })
 }

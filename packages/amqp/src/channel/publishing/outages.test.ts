@@ -115,7 +115,29 @@ describe.each([
   })
 })
 
-test('a mirrored queue whose nodes are all down gets the publishes that were on their way (RESEND-8)', async () => {
+test.each([
+  ['durable queue', {}, {}],
+  ['mirrored queue', { mirrors: ['b'] }, {}],
+  ['stream', STREAM, FROM_FIRST],
+])('a stop saves the unanswered publishes for a %s whose stall has not been detected', async (_, facts, table) => {
+  const { cluster, send, stop, start, contents, drops } = await open(facts)
+  const { lanes } = cluster.node('a')
+  await send('1')
+  await cluster.pass(2000)
+  lanes.hold('c')
+  await send('2')
+
+  await stop('a')
+  cluster.network.break('a', 'c')
+  lanes.release('c')
+  await start('a')
+  await send('3')
+
+  expect(await contents('q', table)).toEqual(numbers(1, 3))
+  expect(drops).toEqual([])
+})
+
+test('a mirrored queue whose leader stays out of reach gets the publishes that were on their way (RESEND-8)', async () => {
   const { cluster, send, stop, start, contents, drops } = await open({ mirrors: ['a'] })
   await stop('a')
   await start('a')
@@ -218,6 +240,22 @@ test('deleting the queue removes its messages from the disk, and counts them', a
   expect(drops).toEqual(Array(5).fill('queueDeleted'))
   expect(await (await folder()).list()).toEqual([])
   expect(waiting().space.heldBytes).toBe(0)
+})
+
+test("a client's purge drops the messages that still wait on its node, also after a restart", async () => {
+  const { cluster, sendLarge, stall, declare, stop, start, contents, publisher, drops } = await open()
+  await stall('c')
+  await sendLarge(numbers(1, 5))
+  for (const peer of PEERS.c) cluster.network.connect('c', peer)
+  await declare('nodeReturned', 'c')
+
+  const { method } = await publisher().call(1, { kind: 'queue.purge', queue: 'q', noWait: false })
+  await stop('a')
+  await start('a')
+
+  expect(method).toMatchObject({ messageCount: 5 })
+  expect(await contents()).toEqual([])
+  expect(drops).toEqual([])
 })
 
 test('a damaged file loses only its own messages', async () => {

@@ -34,7 +34,8 @@ export function publishUnrouted(
 
   // A queue that is not durable usually belongs to a client that has subscribed since, and expects no older message.
   const targets = queues.filter(({ durable }) => durable).map(handleOf)
-  if (targets.length === 0) refusals.record({ cause: queues.length === 0 ? 'unroutable' : 'noMetadataQuorum', outcome: 'drop' })
+  if (targets.length === 0)
+    refusals.record({ cause: queues.length === 0 ? 'unroutable' : 'noMetadataQuorum', outcome: 'drop' })
   const others = targets.filter(({ record }) => !isDelayQueue(record.name))
   const delaying = targets.filter(({ record }) => isDelayQueue(record.name))
   const gate = others.length === 0 ? undefined : dispatcher.publish(others, others.length, message, tracker, 0)

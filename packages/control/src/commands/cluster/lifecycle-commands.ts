@@ -159,7 +159,15 @@ function namingDeletedQueues(run: (context: CommandContext) => Promise<ControlRe
       metadata && losses ? [...losses.incomplete.map(incompleteText), ...standbyWarnings(metadata, losses)] : []
     for (const warning of others) emitRow({ warning })
 
-    for (const { vhost, queue, messages } of saved) {
+    for (const { vhost, queue, messages, waitsFor } of saved) {
+      if (waitsFor !== undefined) {
+        const name = metadata?.queueByUid(waitsFor)?.name ?? queue
+        log.warn('waiting publishes deleted: the data of this node was wiped', { vhost, queue: name, messages })
+        emitRow({
+          warning: `deleted ${messages} publishes without confirms that waited for '${name}' in vhost '${vhost}'`,
+        })
+        continue
+      }
       log.warn('salvage: saved messages deleted: the data of this node was wiped', { vhost, queue, messages })
       emitRow({
         warning: `deleted ${messages} saved messages of '${queue}' in vhost '${vhost}' that were not republished`,

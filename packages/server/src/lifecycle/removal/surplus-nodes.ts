@@ -93,6 +93,8 @@ export class SurplusNodes {
     this.checkUndivided(app)
     if (await this.#hasReplica(app, number)) throw new Error('a queue still has a replica on the node')
     const saved = await savedOnDisk(await openGroupFolder(this.#dependencies.disk, number), this.#dependencies)
+    if (saved.some(({ waitsFor }) => waitsFor !== undefined))
+      throw new Error('the node holds publishes without confirms that wait for an unavailable queue')
     if (saved.length > 0) throw new Error('the node has messages that are saved for republishing')
     await this.#recordVacated(number)
   }

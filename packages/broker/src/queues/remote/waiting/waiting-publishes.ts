@@ -298,6 +298,12 @@ export class WaitingPublishes {
       done()
       return
     }
+    const messages = this.facts().reduce((sum, facts) => sum + facts.messages, 0)
+    if (messages > 0)
+      this.#options.log.warn(
+        'publishes without confirms still wait for their queues: start this node again to deliver them',
+        { messages },
+      )
     const saveAll = async (): Promise<void> => {
       for (const part of parts) await part.save(this.#inFlight.get(part.vhost) ?? [])
     }

@@ -122,6 +122,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `publishes are being nacked (at least ${countText(nacked)} so far)`,
     advice: `${String(meaning)} ${String(remedy)}`,
   }),
+  publishes_waiting: ({ node, messages, dropped }) => ({
+    title: `${counted(number(messages), 'message')} without confirms waiting on node ${String(node)}${number(dropped) > 0 ? `, and ${countText(dropped)} dropped at its limit` : ''}`,
+    advice:
+      'They arrive when their queue is available again. Until then, do not reset or remove the node that holds them.',
+  }),
   stuck: ({ messages_unacknowledged: unacked, holders }) => ({
     title: `consumers are stuck with ${counted(number(unacked), 'message')} unacknowledged`,
     advice: `${holderText(holders)}If the client is hung, close its connection to requeue the messages.`,
