@@ -31,6 +31,7 @@ export function* linkTrials({ warren, rabbitmq }: Pair): Iterable<Trial> {
     }
   const way = { runner: warren, from: rabbitmq, to: warren, name: 'stream' }
   yield ["Warren's shovel from a stream of RabbitMQ", () => stream(way)]
+  yield ["Warren's shovel from an exchange of RabbitMQ", () => backlog({ ...way, name: 'backlog' })]
 }
 
 /** Runs the shovel during `work`. */
@@ -76,6 +77,27 @@ async function stream(way: Way): Promise<string> {
   await way.from.fill(way.name, MESSAGES)
   const fromFirst = { 'src-consumer-args': { 'x-stream-offset': 'first' } }
   return `${MESSAGES} came, ${await withShovel(way, fromFirst, () => way.to.takeAll(way.name, MESSAGES))} twice`
+}
+
+/** The messages wait on the source while the shovel is down, and their queue is deleted with the shovel. */
+async function backlog(way: Way): Promise<string> {
+  const { runner, from, to, name } = way
+  await from.work((channel) => channel.assertExchange(name, 'fanout'))
+  const bindings = (): Promise<Facts[]> => from.ask('GET', `/exchanges/%2F/${name}/bindings/source`)
+  const source = { 'src-queue': undefined, 'src-exchange': name }
+  const twice = await withShovel(way, { ...source, 'dest-uri': 'amqp://127.0.0.1:1' }, async () => {
+    await until('the queue is bound', async () => (await bindings()).length > 0)
+    await from.work(async (channel) => {
+      for (let number = 0; number < MESSAGES; number += 1) channel.publish(name, '', Buffer.from(`${number}`))
+      await channel.waitForConfirms()
+    })
+    await to.declare(name)
+    const value = { ...source, 'src-uri': from.uri(), 'dest-uri': 'amqp://', 'dest-queue': name }
+    await runner.ask('PUT', `/parameters/shovel/%2F/${name}`, { value })
+    return to.takeAll(name, MESSAGES)
+  })
+  await until('the queue is deleted', async () => (await bindings()).length === 0)
+  return `${MESSAGES} came, ${twice} twice`
 }
 
 async function exchange(way: Way, type: string): Promise<string> {

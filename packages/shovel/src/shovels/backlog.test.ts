@@ -90,6 +90,22 @@ describe('the queue of an exchange', () => {
   })
 
   test.each([
+    ['is renewed by a link if it is remote and has messages', REMOTE, 1, 1],
+    ['needs no renewal if it is empty', REMOTE, 0, 0],
+    ['needs no renewal if it is local', {}, 1, 0],
+  ])('%s while the destination is down', async (_, changes, ready, linkCount) => {
+    const node = startNode({
+      'connection.open': ({ virtualHost }) => (virtualHost === 'to' ? 'cut' : undefined),
+      'queue.declare': ({ queue }) => queueDeclared(ready, 0, queue),
+    })
+
+    await node.define(changes)
+
+    expect(node.shovels.list()).toMatchObject([{ state: 'terminated', reason: expect.stringMatching(/^destination/) }])
+    expect(node.network.amqp10).toHaveLength(linkCount)
+  })
+
+  test.each([
     ['another destination', { 'dest-queue': 'other' }],
     ['another host and password', { 'src-uri': 'amqp://user:new@renamed/from' }],
     ['other arguments', { 'src-queue-args': { 'x-max-length': 5 } }],

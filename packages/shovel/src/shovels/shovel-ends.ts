@@ -125,6 +125,24 @@ async function openExchange(
   return { queue, ready, backlogProblem: problem }
 }
 
+/**
+ * For a run that ends before it consumes. A declaration does not renew the `x-expires` of RabbitMQ's quorum queues, but
+ * a consumer does. Only in AMQP 1.0 can it have no credit, and so use up no delivery limit. Never rejects.
+ */
+export async function renewBacklog(
+  connections: RunConnections,
+  backlog: Backlog,
+  { ready }: OpenSource,
+): Promise<void> {
+  if (backlog.localVhost !== undefined || !ready) return
+  try {
+    const connection = await connections.connectAmqp10(backlog.addresses, 'probe')
+    await new Amqp10Source(connection, { address: addressOf('', backlog.queue) }).subscribe()
+  } catch {
+    // The source may lack AMQP 1.0. The run reports its own failure.
+  }
+}
+
 export async function openDestination(
   connections: RunConnections,
   settings: ShovelSettings,

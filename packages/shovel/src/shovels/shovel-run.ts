@@ -22,6 +22,7 @@ import {
   type OpenSource,
   openDestination,
   openSource,
+  renewBacklog,
   type WantedBacklog,
 } from './shovel-ends.ts'
 import type { Progress } from './shovel-progress.ts'
@@ -149,7 +150,12 @@ export class ShovelRun {
     // A backlog must collect messages, and must not expire, while the destination is down.
     const early = backlog && (await open())
     if (early !== undefined) this.#owner.backlogOpened(early.backlogProblem)
-    const to = await named('destination', openDestination(this.#connections, this.#settings, tally))
+    const to = await named('destination', openDestination(this.#connections, this.#settings, tally)).catch(
+      async (error: unknown) => {
+        if (backlog && early) await renewBacklog(this.#connections, backlog, early)
+        throw error
+      },
+    )
     const from = early ?? (await open())
     this.#setLimit(from.ready ?? 0)
     if (this.#isOver) return
