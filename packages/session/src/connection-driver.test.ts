@@ -103,6 +103,17 @@ test('a waiting connection is read slowly only after its login, and outside an a
   expect(isReadInNextRound(), 'during an alarm').toBe(false)
 })
 
+test('the input of a closed socket ends the deliveries, which would be lost', async () => {
+  const { driver, transport } = await start()
+  driver.received(1)
+  expect(driver.output.hasCapacity(1)).toBe(true)
+
+  transport.isSocketClosed = true
+  driver.received(1)
+
+  expect(driver.output.hasCapacity(1)).toBe(false)
+})
+
 test('a client that has used up a turn is not read until its deferred work is done', async () => {
   const { broker, driver, transport, run } = await start()
   const { scheduler } = broker.turn

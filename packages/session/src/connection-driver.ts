@@ -96,6 +96,7 @@ export class ConnectionDriver {
 
   /** Hot. Counts a chunk of input, which also shows that the client is alive. `client.inputHandled` must follow. */
   received(bytes: number): void {
+    if (this.#transport.isSocketClosed === true) this.output.stopDeliveries()
     this.client.inputBegun(bytes)
     this.#hasReceived = true
     this.#receivedBytes += bytes

@@ -84,10 +84,11 @@ async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[l
     }
   })
   const connections = { max: 1, open: 0 }
+  const shares = { input: { bytes: 0, limitBytes: 1 }, waitingInput: { bytes: 0, limitBytes: 1 } }
   const listener = await TcpListener.listen(
     { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, connections, ...spec },
     {
-      broker: { turn: { scheduler }, memory: { shares: { input: { bytes: 0, limitBytes: 1 } } } },
+      broker: { turn: { scheduler }, memory: { shares } },
       fence,
       log,
       heldCloses: { count: 0 },
@@ -98,7 +99,7 @@ async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[l
     listener.close()
     fence.stop()
   })
-  return { events, fence, accept, connections, port: listener.port }
+  return { events, fence, accept, connections, shares, port: listener.port }
 }
 
 /** Resolves when the node's socket has closed, while the fence still holds the client's last input. */
@@ -284,7 +285,7 @@ describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
 
   /** Resolves when the node has read all of `TEXT` from a paused socket. */
   async function sendWhilePaused() {
-    const { events, fence, accept, connections, port } = await listenBehindFence(layer)
+    const { events, fence, accept, connections, shares, port } = await listenBehindFence(layer)
     fence.isInputHeld = false
     const tcp = connect({ host: '127.0.0.1', port }).on('error', () => {})
     const socket =
@@ -303,7 +304,7 @@ describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
     transport.readSlowly(reader, true)
     socket.write(TEXT)
     await until(() => reader.readBytes === TEXT.length)
-    return { events, connections, tcp, socket, transport, reader }
+    return { events, connections, shares, tcp, socket, transport, reader }
   }
 
   test('waits for the end of the pause, and precedes the input that is still in the socket', async () => {
@@ -342,5 +343,36 @@ describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
 
     expect(events.join('')).toBe(`${TEXT}closed`)
     expect(reader.heldBytes).toBeGreaterThanOrEqual(TEXT.length)
+  })
+
+  test('reaches the protocol one read in each turn after the failure of the socket', async () => {
+    const { events, tcp, transport } = await sendWhilePaused()
+
+    tcp.resetAndDestroy()
+    let turnBytesMax = 0
+    while (!events.includes('closed')) {
+      const count = events.length
+      await nextTurn()
+      turnBytesMax = Math.max(turnBytesMax, events.slice(count).join('').replace('closed', '').length)
+    }
+
+    expect([turnBytesMax, transport.isSocketClosed]).toEqual([262_144, true])
+  })
+
+  test.runIf(layer === 'TCP').each([
+    ['has', 0],
+    ['lacks', 2],
+  ])('precedes the unread input of a failed socket, while the node %s memory to keep that', async (_, bytes) => {
+    const { events, shares, tcp, transport, reader } = await sendWhilePaused()
+    shares.waitingInput.bytes = bytes
+    transport.readSlowly(reader, false)
+    await new Promise((resolve) => tcp.write('last', resolve))
+    await once(tcp.resetAndDestroy(), 'close')
+
+    transport.write(Buffer.from('heartbeat'), () => {})
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}lastclosed`)
+    expect(reader.readBytes - TEXT.length).toBe(bytes === 0 ? 'last'.length : 0)
   })
 })

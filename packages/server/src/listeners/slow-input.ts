@@ -58,8 +58,8 @@ export class SlowInput {
    * For a socket that has failed. The memory stays charged until the connection has processed the input, because
    * clients that send and disconnect could otherwise move any amount of input past the share.
    */
-  deliverAll(): void {
-    while (!this.isEmpty) this.#deliverBlock()
+  deliverCharged(blocksMax: number): void {
+    for (let blocks = 0; blocks < blocksMax && !this.isEmpty; blocks += 1) this.#deliverBlock()
   }
 
   /** All input is delivered, so the client's end closes the socket again. */

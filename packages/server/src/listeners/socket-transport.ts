@@ -43,6 +43,7 @@ export class SocketTransport implements Transport {
   readonly loggedIn: () => void
   httpCredentials: Credentials | undefined = undefined
   isRelayed = false
+  isSocketClosed = false
   outputProgress?: () => number
   /** The file descriptor of a plain TCP socket, for `writeNow`. Negative for other sockets, and after `end`. */
   descriptor = -1
@@ -197,9 +198,13 @@ export class SocketTransport implements Transport {
     return true
   }
 
-  /** The socket has failed or closed, so the kept input cannot wait for the end of a pause. */
+  get hasKeptInput(): boolean {
+    return this.#slowInput?.isEmpty === false
+  }
+
+  /** For a failed socket whose remaining input cannot be kept too. */
   deliverKeptInput(): void {
-    this.#slowInput?.deliverAll()
+    this.#slowInput?.deliverCharged(Number.POSITIVE_INFINITY)
   }
 
   get hasHeldInput(): boolean {
@@ -226,9 +231,17 @@ export class SocketTransport implements Transport {
    *
    * A failed socket does not wait, and any output ends the wait. Otherwise a consumer without acknowledgements would
    * keep losing messages to the closed socket.
+   *
+   * READ-3. The kept input comes first, despite a pause. It is too large for one turn, so each turn passes on one read.
    */
   socketClosed(error: Error | undefined, report: () => void): void {
-    if (!this.#isClosedByNode) this.deliverKeptInput()
+    this.isSocketClosed = true
+    if (this.hasKeptInput && !this.#isClosedByNode) {
+      this.#slowInput?.deliverCharged(BLOCKS_PER_READ)
+      setImmediate(() => this.socketClosed(error, report))
+      return
+    }
+
     const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
     if (!this.#delaysClose || !mayWait) {
       report()

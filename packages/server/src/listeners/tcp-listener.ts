@@ -270,11 +270,15 @@ export class TcpListener {
     if (transport === undefined) return
     readBeforeFailure(socket, transport, this.#readBuffer, (bytes) => {
       const { fence, broker } = this.#dependencies
+      const { input, waitingInput } = broker.memory.shares
+      // The socket's remaining input joins the kept input, for as long as the two shares have memory for it.
+      const hasMemory = input.bytes + waitingInput.bytes < input.limitBytes + waitingInput.limitBytes
+      if (hasMemory && transport.hasKeptInput) return transport.keepsInput(this.#readBuffer, bytes)
+
       transport.deliverKeptInput()
       // A failed socket does not wait for the fence.
       if (!transport.isLoggedIn || fence.holdsInput || transport.hasHeldInput) return false
       client.connection?.receive(this.#readBuffer, bytes)
-      const { input } = broker.memory.shares
       return input.bytes < input.limitBytes
     })
   }

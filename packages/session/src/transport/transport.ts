@@ -52,6 +52,8 @@ export interface Transport extends ClientTransport {
   readonly httpCredentials?: Credentials | undefined
   /** Input has arrived, and waits until the node may serve clients again (FENCE-2). */
   readonly hasHeldInput?: boolean
+  /** The socket has closed, and `transportClosed` follows after the remaining input. */
+  readonly isSocketClosed?: boolean
   /** A part of a TLS record or WebSocket message has arrived. Do not call it during `receive`. */
   hasIncompleteInput?(): boolean
   /** Sends `buffer` in order. Its bytes belong to the transport until `done`, which is called even after a failure. */
