@@ -103,6 +103,8 @@ export class OpenConnection implements SessionHost {
   readonly #transportInput: Lease
   /** Reading is paused until the scheduler gives the connection a turn. */
   #awaitsTurn = false
+  /** GUARD-12. The session is exempt from alarms until it has received its waiting input. */
+  #isDraining = false
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
 
@@ -170,6 +172,7 @@ export class OpenConnection implements SessionHost {
   inputHandled(bytes: number): void {
     const pendingBytes = this.#transport.pendingInputBytes ?? 0
     if (pendingBytes !== this.#transportInput.bytes) this.#chargeTransportInput(pendingBytes)
+    if (this.#isDraining && !this.#mayDrain) this.#setDraining(false)
     if (this.session?.isBlocked === true) this.session.holdsPublishes()
     this.#guard.inputHandled(this)
     if (!this.#broker.turn.scheduler.endInput(this.work)) this.#pauseForTurn()
@@ -212,10 +215,31 @@ export class OpenConnection implements SessionHost {
     const memberCount = [...this.#broker.metadata.current.members()].length
     if (!this.#broker.alarms.takeExemption(session.vhost, bytes, memberCount)) return false
 
-    session.isExemptFromAlarms = true
-    this.sink.alarmsChanged?.()
-    session.alarmsEnded()
+    this.#setExempt(true)
     return true
+  }
+
+  /** GUARD-12. Idempotent. */
+  drainWaitingInput(): void {
+    if (this.session?.isExemptFromAlarms === false && this.#mayDrain) this.#setDraining(true)
+  }
+
+  get #mayDrain(): boolean {
+    const { alarms } = this.#broker
+    return this.reading.waitingBytes > 0 && alarms.has('memory') && !alarms.has('disk')
+  }
+
+  #setDraining(isDraining: boolean): void {
+    this.#isDraining = isDraining
+    this.#setExempt(isDraining)
+  }
+
+  #setExempt(isExempt: boolean): void {
+    const { session } = this
+    if (session === undefined) return
+    session.isExemptFromAlarms = isExempt
+    this.sink.alarmsChanged?.()
+    if (isExempt) session.alarmsEnded()
   }
 
   get isBlocked(): boolean {

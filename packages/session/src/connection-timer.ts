@@ -81,7 +81,8 @@ export class ConnectionTimer {
       if (connection.sink.tick(nowMs, stallMs)) closed += 1
       const { reading, session } = connection
       // An alarm must stop publishers, and a client that has not logged in gets no memory.
-      if (reading.endRound() && session !== undefined && session.alarmReason === undefined) round.waiting.push(reading)
+      const mayRead = session !== undefined && session.alarmReason === undefined && !session.isExemptFromAlarms
+      if (reading.endRound() && mayRead) round.waiting.push(reading)
       if (isTimeoutCheckDue) for (const channel of connection.session?.channels ?? []) channel.checkTimeout(nowMs)
       if (connection.serial % RECHECK_ROUNDS === recheckSlot) {
         connection.recheckPermissions()

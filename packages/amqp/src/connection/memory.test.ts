@@ -1,6 +1,6 @@
 /** The node's memory for input, transactions and subscriptions, across connections. */
 import { ByteWriter, encodeMethodFrame, longstr } from '@warren/codec'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, queueDeclare } from '../../test-support/test-client.ts'
 
@@ -11,6 +11,17 @@ function frame(type: number, payload: Buffer): Buffer {
   const bytes = Buffer.concat([Buffer.of(type, 0, 1, 0, 0, 0, 0), payload, Buffer.of(0xce)])
   bytes.writeUInt32BE(payload.length, 3)
   return bytes
+}
+
+/** All frames of a publish but those of its body. */
+function publishFrames(bodyBytes: number): Buffer {
+  const writer = new ByteWriter()
+  const method = { kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false } as const
+  encodeMethodFrame(method, 1, writer)
+  const header = Buffer.alloc(14)
+  header.writeUInt16BE(60)
+  header.writeUInt32BE(bodyBytes, 8)
+  return Buffer.concat([writer.view(), frame(2, header)])
 }
 
 async function start() {
@@ -24,16 +35,7 @@ async function start() {
   /** A client with a message of ten frames. `send` writes the next ones while the node reads. */
   const beginMessage = async (known?) => {
     const client = known ?? (await open())
-    const writer = new ByteWriter()
-    encodeMethodFrame(
-      { kind: 'basic.publish', exchange: '', routingKey: 'q', mandatory: false, immediate: false },
-      1,
-      writer,
-    )
-    const header = Buffer.alloc(14)
-    header.writeUInt16BE(60)
-    header.writeUInt32BE(1_000 * KIB, 8)
-    client.bytes(Buffer.concat([writer.view(), frame(2, header)]))
+    client.bytes(publishFrames(1_000 * KIB))
     let left = 10
     const send = (count = 1) => {
       for (let sent = 0; sent < count && left > 0 && !client.transport.isPaused; sent += 1, left -= 1) {
@@ -44,7 +46,7 @@ async function start() {
     return { client, send }
   }
   const { broker } = cluster.node()
-  const ready = () => [...broker.directory.localHandles()][0].readyCount
+  const ready = () => [...broker.directory.localHandles()][0]?.readyCount ?? 0
   return { cluster, memory: broker.memory, open, beginMessage, ready }
 }
 
@@ -129,6 +131,66 @@ test.each([
   publisher.send()
   await cluster.quiet()
   expect(ready()).toBe(2)
+})
+
+/** A blocked publisher of ten messages. Its transport has read five of the remaining nine slowly, before the alarm. */
+async function blockWithWaitingInput() {
+  const { cluster, memory, open, ready } = await start()
+  const { broker } = cluster.node()
+  const connect = vi.spyOn(broker, 'connect')
+  const client = await open()
+  const { reading } = connect.mock.results[0].value
+  let [keptCount, unsentCount] = [5, 10]
+  const readSlowly = vi.fn()
+  client.transport.readSlowly = readSlowly
+  reading.requestBegun()
+  await cluster.pass(500)
+  reading.slowInputAdded(keptCount * KIB, keptCount * KIB)
+  broker.setAlarm('memory', true)
+  reading.requestEnded()
+  client.bytes(publishFrames(0))
+  unsentCount -= 1
+  await cluster.pass(1_000)
+  readSlowly.mockClear()
+
+  const pass = async (seconds: number) => {
+    for (let step = 0; step < 2 * seconds; step += 1) {
+      await cluster.pass(500)
+      if (client.transport.isPaused || unsentCount === 0) continue
+      unsentCount -= 1
+      keptCount = Math.max(0, keptCount - 1)
+      reading.slowInputRemoved(keptCount * KIB)
+      client.bytes(publishFrames(0))
+    }
+  }
+  return { broker, share: memory.shares.waitingInput, client, readSlowly, ready, pass }
+}
+
+test('a lasting memory alarm lets the waiting input pass, and no further input (GUARD-12)', async () => {
+  const { broker, share, client, readSlowly, ready, pass } = await blockWithWaitingInput()
+  await pass(3)
+  expect([ready(), share.bytes]).toEqual([0, 5 * KIB])
+
+  await pass(10)
+  expect([ready(), share.bytes, client.transport.isPaused]).toEqual([6, 0, true])
+  expect(readSlowly).not.toHaveBeenCalled()
+
+  broker.setAlarm('memory', false)
+  await pass(3)
+  expect([ready(), await closeText(client)]).toEqual([10, undefined])
+})
+
+test.each([
+  ["another node's memory alarm", (broker) => (broker.hasOwnMemoryAlarm = () => false)],
+  ['a watermark of 0', (broker) => broker.setWatermark(0)],
+  ['a disk alarm', (broker) => broker.setAlarm('disk', true)],
+])('waiting input does not pass %s (GUARD-12)', async (_, prepare) => {
+  const { broker, share, ready, pass } = await blockWithWaitingInput()
+  prepare(broker)
+
+  await pass(15)
+
+  expect([ready(), share.bytes]).toEqual([0, 5 * KIB])
 })
 
 test('transactions share one limit, above which a small one still works', async () => {

@@ -27,6 +27,8 @@
  * then exceed it, one delivery at a time.
  * GUARD-11 Small messages are always read, so their publishers can keep the transit memory used up indefinitely. While
  * only they exceed it, large messages are therefore read in turns, despite GUARD-8.
+ * GUARD-12 Input that was read slowly (READ-3) could keep the alarm of GUARD-4 raised too. It consists of complete
+ * messages and is in memory anyway, so it is processed despite that alarm, unless a disk alarm is raised as well.
  */
 
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -69,6 +71,7 @@ export interface GuardedConnection {
   readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
+  drainWaitingInput(): void
   destroy(cause: Cause, detail: string): void
 }
 
@@ -261,8 +264,12 @@ export class MemoryGuard {
     if (!hasNodeAlarm) this.#lastWithoutAlarmMs = nowMs
     if (!account.node.hasVhostUnderPressure) this.#lastWithoutVhostAlarmMs = nowMs
 
+    const isAlarmLasting = nowMs - this.#lastWithoutAlarmMs >= STALL_MS
+    if (isAlarmLasting && account.node.shares.waitingInput.bytes > 0)
+      for (const connection of this.#connections) connection.drainWaitingInput()
+
     let prolongsAlarm: Culprits | undefined
-    if (nowMs - this.#lastWithoutAlarmMs >= STALL_MS) prolongsAlarm = () => true
+    if (isAlarmLasting) prolongsAlarm = () => true
     else if (nowMs - this.#lastWithoutVhostAlarmMs >= STALL_MS) prolongsAlarm = isInVhostUnderPressure
 
     if (prolongsAlarm !== undefined) this.#shedInput(prolongsAlarm)

@@ -48,6 +48,10 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'stalled-sender-keeps-its-turn': ['(waitsForNode || isSilentInFreeShare)', 'waitsForNode', 'GUARD-11'],
     'paused-sender-counts-as-stalled': ['Math.min(graceMs + CHECK_MS, RETRANSMISSION_MS_MAX)', '0', 'GUARD-9'],
   }),
+  ...faultsIn(AREA, 'packages/session/src/client-connection.ts', 'packages/amqp/src/connection/memory.test.ts', {
+    'waiting-input-prolongs-an-alarm': ['this.#setDraining(true)', 'this.#setDraining(false)', 'GUARD-12'],
+    'drained-connection-ignores-alarms': ['this.#isDraining && !this.#mayDrain', 'false', 'GUARD-12'],
+  }),
   ...faultsIn(AREA, `${TRANSPORT}/reading.ts`, `${TRANSPORT}/reading.test.ts`, {
     'slow-reading-has-no-limit': ['this.waitingBytes < WAITING_BYTES_MAX && ', '', 'READ-3'],
     'each-socket-reads-past-the-share': ['step.shareFilled()', 'this.#endStep()', 'READ-3'],
