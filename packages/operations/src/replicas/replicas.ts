@@ -1,7 +1,7 @@
 /** Lists and changes the replicas of queues. */
 
 import type { Unavailable } from '@warren/cluster'
-import { type NodeId, ok, type Result } from '@warren/kernel'
+import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import {
   baseIndexOf,
   type CommandOk,
@@ -244,7 +244,12 @@ async function changeReplica(
 ): Promise<Outcome<CommandOk>> {
   if (!needsMajority(queue)) return NOT_QUORUM
   const node = memberNamed(place, name)?.id
-  return node === undefined ? NO_NODE : place.app.propose({ kind, uid: queue.uid, node })
+  if (node === undefined) return NO_NODE
+  const outcome = await place.app.propose({ kind, uid: queue.uid, node })
+  // As in RabbitMQ, a node that is down is an error even if it has a replica already.
+  const member = place.app.metadata.member(node)
+  const isKeptOnDownNode = kind === 'addReplica' && outcome.ok && !outcome.value.changed && member?.running === false
+  return isKeptOnDownNode ? fail({ kind: 'nodeNotRunning', node: member.name }) : outcome
 }
 
 async function changeReplicas(
