@@ -108,7 +108,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await api('POST', 'bindings/%2F/e/dlx/q/dead', {})
     for (const [queue, exchange, fate] of [
       ['bound', 'dlx', 'dead-lettered'],
-      ['mistyped', 'dxl', 'lost'],
+      ['mistyped', 'dxl', 'retained'],
     ]) {
       await tour.declare(queue, { 'x-dead-letter-exchange': exchange })
       await tour.publish(queue, numbered(15))

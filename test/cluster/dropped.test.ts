@@ -41,6 +41,27 @@ async function restore(queue: string, via: number, body: object): Promise<void> 
 const messages = async (queue: string, via: number): Promise<unknown> =>
   (await queueFacts(cluster.node(via), queue, 'messages'))?.messages
 
+test('messages without a dead-letter target have a finding on every node until they are restored', async () => {
+  const wait = { 'x-queue-type': 'quorum', 'x-message-ttl': 0, 'x-dead-letter-exchange': 'late' }
+  const findings = async (via: number) =>
+    JSON.parse(await cluster.node(via).mustCtl('attention', '--formatter', 'json')).filter(
+      ({ type }) => type === 'unroutable_retained',
+    )
+  await cluster.ask(1, '/queues/%2F/wait', 'PUT', { durable: true, arguments: wait })
+  await publish('wait', 3, 2)
+  await until('3 are retained', async () => (await messages('amq.dropped.wait', 3)) === 3)
+  expect(await findings(3)).toMatchObject([{ facts: { messages: 3, source: 'wait' } }])
+
+  await cluster.ask(1, '/exchanges/%2F/late', 'PUT', { type: 'fanout' })
+  await cluster.ask(1, '/queues/%2F/work', 'PUT', { durable: true })
+  await cluster.ask(1, '/bindings/%2F/e/late/q/work', 'POST', {})
+  await restore('wait', 2, { select: 'all' })
+
+  await until('they arrive', async () => (await messages('work', 2)) === 3)
+  expect(await findings(3)).toEqual([])
+  expect((await cluster.ask(1, '/queues/%2F/wait', 'DELETE')).status).toBe(204)
+})
+
 test('what a quorum queue dropped comes back after the node that led it was killed', async () => {
   const declared = { durable: true, arguments: { 'x-queue-type': 'quorum' }, node: cluster.node(1).name }
   expect((await cluster.ask(2, '/queues/%2F/jobs', 'PUT', declared)).status).toBe(201)

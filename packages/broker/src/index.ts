@@ -13,6 +13,7 @@ export {
   SplitPublish,
 } from './confirm-parts.ts'
 export { type DeadLetterFacts, writeDeadLetter } from './dead-letters/dead-letter.ts'
+export { DroppedStore, unroutableLimit } from './dead-letters/dropped-store.ts'
 export {
   countForgottenPages,
   FORGOTTEN_PAGE_PREFIX,

@@ -248,6 +248,12 @@ const PROTOCOL_SETTINGS = {
     default: 60_000,
     text: 'Time within which an idle queue becomes dormant and gives its memory back.',
   }),
+  unroutableBytesMax: single({
+    key: 'unroutable_retention_limit',
+    type: strict(byteCount(0, 1e15, '1GB')),
+    default: 1_000_000_000,
+    text: 'Maximum size of the dead-lettered, due and committed messages without a target that a node retains. Beyond it, the oldest are dropped. With 0, only queues with `retain-dropped` keep them.',
+  }),
   standbySyncBytesPerSecond: single({
     key: 'standby_sync_rate',
     type: strict(byteCount(65_536, 1e12, '50MB')),

@@ -231,6 +231,9 @@ export class FakeApp implements AppControl {
   vhostAlarms(): readonly never[] {
     return []
   }
+  unroutableLimit(): number {
+    return 0
+  }
   futureStreams(): readonly never[] {
     return []
   }

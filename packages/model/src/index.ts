@@ -2,7 +2,12 @@ export { wasReplaced } from './apply/members/replaced-members.ts'
 export { isPinned } from './apply/mirroring.ts'
 export { RATE_KEYS } from './apply/policy.ts'
 export * from './arguments/admittance.ts'
-export { declareDroppedQueue, isRetaining } from './arguments/dropped-queue.ts'
+export {
+  argumentsWithoutSource,
+  declareDroppedQueue,
+  isRetaining,
+  mayRetainUnroutable,
+} from './arguments/dropped-queue.ts'
 export { EXCHANGE_ARGUMENTS, isExchangeType } from './arguments/exchange-arguments.ts'
 export * from './arguments/expiry-strategy.ts'
 export { areOrderedAlike, differenceInPlace } from './arguments/former-queue.ts'

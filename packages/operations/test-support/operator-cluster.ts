@@ -361,6 +361,7 @@ export class OperatorCluster {
       vhostAlarms: none,
       streamDamage: none,
       futureStreams: none,
+      unroutableLimit: () => 1_000_000_000,
     }
   }
 }

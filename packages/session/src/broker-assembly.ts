@@ -235,6 +235,7 @@ function createQueues(
     log,
     unsyncedBytesMax: options.config.unsyncedBytesMax,
     dormantAfterMs: options.config.dormantAfterMs,
+    unroutableBytesMax: options.config.unroutableBytesMax,
     mirrorSyncBytesPerSecond: options.config.mirrorSyncBytesPerSecond,
     standbySyncBytesPerSecond: options.config.standbySyncBytesPerSecond,
     lastPeerId: options.lastPeerId,

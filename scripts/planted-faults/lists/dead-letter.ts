@@ -1,7 +1,34 @@
 /** Faults in dead-lettering. */
-import type { PlantedFault } from '../planted-fault.ts'
+import { faultsIn, type PlantedFault } from '../planted-fault.ts'
+
+const DEAD_LETTERS = 'packages/broker/src/dead-letters'
+const BUDGET_TEST = `${DEAD_LETTERS}/unroutable-budget.test.ts`
 
 export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('unroutable', `${DEAD_LETTERS}/dropped-store.ts`, 'test/sim/combined.test.ts', {
+    'a-dead-lettered-message-is-dropped': [
+      '? WITHIN_NODE_LIMIT : undefined',
+      '? undefined : undefined',
+      'DEADLETTER-3',
+    ],
+  }),
+  ...faultsIn('unroutable', `${DEAD_LETTERS}/unroutable-budget.ts`, BUDGET_TEST, {
+    'the-limit-drops-too-many': ['() => stored.bytesOf(uid) > shareBytes', '() => true', 'UNROUTABLE-1'],
+    'other-data-displaces-the-messages': ['Math.max(this.#keptBytes, resourceBytes)', 'resourceBytes', 'UNROUTABLE-2'],
+    'the-storage-limit-is-used-up': [' * STORAGE_LIMIT_PART', '', 'UNROUTABLE-3'],
+    'the-limit-overrides-retain-dropped': ['keepDroppedOf(metadata, source) !== undefined', 'false', 'UNROUTABLE-4'],
+  }),
+  ...faultsIn('unroutable', 'packages/model/src/apply/queue.ts', BUDGET_TEST, {
+    'the-messages-expire-with-their-source': ['return isAutomatic && ', 'return false && ', 'DROPPED-1'],
+  }),
+  ...faultsIn(
+    'unroutable',
+    'packages/streams/src/consuming/rejected-messages.ts',
+    'packages/amqp/src/channel/delivering/stream-groups.test.ts',
+    {
+      'a-group-skips-a-rejected-message': ['isSafe && reached.size === 0', 'false'],
+    },
+  ),
   {
     name: 'dead-letter/drops-a-message-that-its-target-refused',
     rules: ['DEADLETTER-1'],
@@ -37,8 +64,8 @@ export const DEAD_LETTER_FAULTS: readonly PlantedFault[] = [
     name: 'dead-letter/drops-an-unroutable-message-despite-retention',
     rules: ['DEADLETTER-3'],
     file: 'packages/broker/src/dead-letters/dead-letter-writer.ts',
-    original: 'this.#retain(dead)\n',
-    faulty: 'this.#leave(dead)\n',
+    original: 'settings !== undefined) this.#retain(dead)\n',
+    faulty: 'settings !== undefined) this.#leave(dead)\n',
     test: 'packages/broker/src/dead-letters/dead-letter-writer.test.ts',
   },
   {

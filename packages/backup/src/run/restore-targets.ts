@@ -3,9 +3,11 @@
 import type { FieldTable } from '@warren/codec'
 import type { ExchangeName } from '@warren/kernel'
 import {
+  argumentsWithoutSource,
   type Command,
   declareDroppedQueue,
   declareScheduleExchange,
+  hasCapability,
   isHistoryQueue,
   isReservedName,
   isStream,
@@ -110,7 +112,10 @@ export class RestoreTargets {
     const source = sourceName && this.#cluster.metadata.queue(vhost, sourceName)
     if (source) return declareDroppedQueue(source)
     const served = servedResource(name)
-    if (served !== undefined) throw new BackupError(`${queueLabel(queue)} ${lacksOwner(served)}`)
+    // Retained messages can outlive their source (DROPPED-1).
+    const isDetached =
+      sourceName !== undefined && hasCapability(this.#cluster.metadata.featureFlags, 'unroutableRetention')
+    if (served !== undefined && !isDetached) throw new BackupError(`${queueLabel(queue)} ${lacksOwner(served)}`)
     const isQuorum = queueTypeOf(queue.arguments) === 'quorum'
     return {
       kind: 'declareQueue',
@@ -118,7 +123,7 @@ export class RestoreTargets {
       name,
       durable,
       autoDelete,
-      arguments: queue.arguments,
+      arguments: isDetached ? argumentsWithoutSource(name, queue.arguments) : queue.arguments,
       exclusive: false,
       serverNamed: isReservedName(name),
       leader: this.#cluster.service.dependencies.nodeId,

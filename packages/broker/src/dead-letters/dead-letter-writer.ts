@@ -8,7 +8,8 @@
  * to it until every refused message is back in its place; the target refuses those that were already under way
  * (`RefusedSources`).
  * DEADLETTER-3 A message that reaches no queue goes to the retention queue, if `retain-dropped` is set. Otherwise it
- * is dropped, unless the queue `keepsUnroutable`. It then waits, counts towards the length limits, and may be overtaken.
+ * waits if the queue `keepsUnroutable`, counts towards the length limits, and may be overtaken. Any other one goes to the
+ * retention queue too, and is dropped only if the queue is not durable or the node retains none (`DroppedStore`).
  * A message under EXPIRY-5 always waits, and one under EXPIRY-8 becomes ready again.
  * The deletion of the queue ends these waits.
  * DEADLETTER-4 While dead-lettering is blocked, and only then, the waiting messages are recorded for the next leader.
@@ -17,7 +18,7 @@
  */
 import { contentBodyBytes } from '@warren/codec'
 import { type LogIndex, type Position, present, type QueueUid, type Timer } from '@warren/kernel'
-import { expiryStrategyOf, type QueueRecord } from '@warren/model'
+import { expiryStrategyOf, type KeepDroppedSettings, type QueueRecord } from '@warren/model'
 import type { DeadMessage, Endings } from '@warren/queue'
 import {
   InternalPublisher,
@@ -259,11 +260,15 @@ export class DeadLetterWriter {
     // The retries are the only way below the limit, so whatever precedes them is written too. That is never a message's
     // first attempt (`Endings.retry`), so only the messages that were already under way can exceed the limit.
     if (isFull && this.#retries.size === 0) return false
-    return !this.#isForDroppedStore(index) || this.#keepDropped.isReady()
+    return !this.#isForDroppedStore(index) || this.#keepDropped.isReady(this.#unroutable.has(index))
   }
 
   #isForDroppedStore(index: number): boolean {
     return this.#source.record.settings.deadLetterExchange === undefined || this.#unroutable.has(index)
+  }
+
+  #retentionOf(index: number): KeepDroppedSettings | undefined {
+    return this.#unroutable.has(index) ? this.#keepDropped.unroutableSettings : this.#keepDropped.settings
   }
 
   #writeNext(): void {
@@ -286,9 +291,10 @@ export class DeadLetterWriter {
     const { index } = dead
     const isRetained = this.#isForDroppedStore(index)
     const bodyCopy = this.#contents.takeBodyCopy(index)
-    const keepDropped = isRetained ? this.#keepDropped.settings : undefined
+    const keepDropped = isRetained ? this.#retentionOf(index) : undefined
     const hadExchange = this.#refused.has(index) || dead.wasBlocked || keepDropped === undefined
-    const mustStay = endings.isRevocable(index) || (hadExchange && this.#needsTarget(dead))
+    const isOutliving = this.#source.isDeleted && keepDropped !== undefined
+    const mustStay = !isOutliving && (endings.isRevocable(index) || (hadExchange && this.#needsTarget(dead)))
     if (isRetained && mustStay && endings.table.has(index)) {
       // The queue has lost its dead-letter exchange since the message died.
       bodyCopy?.release()
@@ -298,6 +304,7 @@ export class DeadLetterWriter {
     }
     if ((isRetained && keepDropped === undefined) || !endings.table.find(index)) {
       bodyCopy?.release()
+      if (isRetained && this.#unroutable.has(index)) this.#countUnroutable()
       dead.isTaken = true // The queue's settings have changed meanwhile, or the message was damaged.
       this.#release(dead)
       return
@@ -420,19 +427,30 @@ export class DeadLetterWriter {
 
     if (dead.wasBlocked) this.#wereBlockedCount -= 1
     if (dead.wasBlocked && !dead.isTaken) this.#refused.add(dead.index)
-    if (dead.isTaken || this.#source.isDeleted) this.#leave(dead)
+    if (dead.isTaken) this.#leave(dead)
+    else if (this.#source.isDeleted) this.#retainOrDrop(dead)
     else if (this.#isExpiryRevoked(dead)) this.#leave(dead, 'readyAgain')
     else if (this.#needsTarget(dead)) this.#postpone(dead)
     else if (this.#keepDropped.settings !== undefined) this.#retain(dead)
     else if (this.#source.record.settings.keepsUnroutable) this.#postpone(dead)
-    else {
-      const detail = 'the dead-lettered message reached no queue'
-      this.#dependencies.refusals.record({ cause: 'unroutable', outcome: 'drop', queue: this.#source.record, detail })
-      this.#leave(dead)
-    }
+    else this.#retainOrDrop(dead)
   }
 
-  /** EXPIRY-5. The retention queue is no such target, because it is deleted with this queue. */
+  #retainOrDrop(dead: DeadMessage): void {
+    if (this.#keepDropped.unroutableSettings !== undefined) {
+      this.#retain(dead)
+      return
+    }
+    if (!this.#source.isDeleted) this.#countUnroutable()
+    this.#leave(dead)
+  }
+
+  #countUnroutable(): void {
+    const detail = 'the dead-lettered message reached no queue'
+    this.#dependencies.refusals.record({ cause: 'unroutable', outcome: 'drop', queue: this.#source.record, detail })
+  }
+
+  /** EXPIRY-5. The retention queue is no such target, because it drops messages at its limits. */
   #needsTarget({ ending }: DeadMessage): boolean {
     return ending === 'expired' && expiryStrategyOf(this.#source.record) === 'dead-letter'
   }

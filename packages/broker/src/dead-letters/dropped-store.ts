@@ -1,17 +1,20 @@
 /**
- * The retention queue, which stores the messages that another queue would drop (`retain-dropped`). It is declared on
- * first use.
+ * The retention queue, which stores the messages that another queue would drop: all of them with `retain-dropped`, and by
+ * default those that are routed to no queue (`UnroutableBudget` limits these). It is declared on first use.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import type { ExchangeName, Log, Timers } from '@warren/kernel'
 import {
+  argumentsWithoutSource,
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
+  hasCapability,
   isDelayQueue,
   isTransactionQueue,
   type KeepDroppedSettings,
   type Metadata,
+  mayRetainUnroutable,
   type PolicyDefinition,
   type QueueRecord,
   roleOf,
@@ -20,6 +23,7 @@ import {
 import type { DeadLetterSource } from './dead-letter.ts'
 
 const RETRY_MS = 1_000
+const WITHIN_NODE_LIMIT: KeepDroppedSettings = { ms: undefined, bytesMax: undefined }
 
 type DroppingQueue = Pick<DeadLetterSource, 'record' | 'scheduleFlush'>
 
@@ -27,48 +31,83 @@ interface DroppedStoreDependencies {
   readonly metadata: MetadataAccess
   readonly timers: Timers
   readonly log: Log
+  readonly unroutableBytesMax: number
+}
+
+/** The size of the unroutable messages that this node may retain without `retain-dropped`; 0 if it drops them. */
+export function unroutableLimit({
+  metadata,
+  unroutableBytesMax,
+}: Pick<DroppedStoreDependencies, 'metadata' | 'unroutableBytesMax'>): number {
+  return unroutableBytesMax > 0 && hasCapability(metadata.current.featureFlags, 'unroutableRetention')
+    ? unroutableBytesMax
+    : 0
 }
 
 export class DroppedStore {
   readonly #source: DroppingQueue
   readonly #dependencies: DroppedStoreDependencies
   #isDeclaring = false
+  /** A declaration has failed after the source was deleted. No client or operator could end further attempts. */
+  #isAbandoned = false
 
   constructor(source: DroppingQueue, dependencies: DroppedStoreDependencies) {
     this.#source = source
     this.#dependencies = dependencies
   }
 
-  /** Undefined if the source retains nothing or was deleted. */
+  /** Those of `retain-dropped`. Undefined if the source has none, or was deleted. */
   get settings(): KeepDroppedSettings | undefined {
     const { current: metadata } = this.#dependencies.metadata
     const { record } = this.#source
-    return metadata.queueByUid(record.uid) === undefined ? undefined : keepDroppedOf(metadata, record)
+    return this.#isSourceDeleted ? undefined : keepDroppedOf(metadata, record)
+  }
+
+  /** Those for a message that is routed to no queue. Undefined if it is dropped. */
+  get unroutableSettings(): KeepDroppedSettings | undefined {
+    const { settings } = this
+    const { record } = this.#source
+    if (settings !== undefined || unroutableLimit(this.#dependencies) === 0 || !mayRetainUnroutable(record))
+      return settings
+
+    // A consumer's last rejection can still be under way when its cancellation deletes the queue (DROPPED-1).
+    const mayOutlive = (record.autoDelete || record.settings.expiresMs !== undefined) && !this.#isAbandoned
+    return mayOutlive || !this.#isSourceDeleted ? WITHIN_NODE_LIMIT : undefined
+  }
+
+  get #isSourceDeleted(): boolean {
+    return this.#dependencies.metadata.current.queueByUid(this.#source.record.uid) === undefined
   }
 
   /** False while the queue is being declared; the source's flush is scheduled when it exists. */
-  isReady(): boolean {
+  isReady(isUnroutable = false): boolean {
     const { record } = this.#source
     const { current: metadata } = this.#dependencies.metadata
     if (metadata.queue(record.vhost, droppedQueueName(record.name)) !== undefined) return true
-    const { settings } = this
-    if (settings !== undefined && !this.#isDeclaring) this.#declare(withSizeLimit(record, metadata))
+    const settings = isUnroutable ? this.unroutableSettings : this.settings
+    if (settings !== undefined && !this.#isDeclaring) this.#declare(withSizeLimit(record, metadata), settings)
     return settings === undefined
   }
 
-  #declare(record: QueueRecord): void {
+  #declare(record: QueueRecord, settings: KeepDroppedSettings): void {
     const { metadata, timers, log } = this.#dependencies
+    const { vhost, name: queue } = record
+    const isSourceDeleted = this.#isSourceDeleted
+    const command = declareDroppedQueue(record)
+    const declared = isSourceDeleted ? argumentsWithoutSource(command.name, command.arguments) : command.arguments
     this.#isDeclaring = true
     const goOn = (): void => {
       this.#isDeclaring = false
       this.#source.scheduleFlush()
     }
-    metadata.propose(declareDroppedQueue(record), (outcome) => {
+    metadata.propose({ ...command, arguments: declared }, (outcome) => {
+      if (outcome.ok && settings === WITHIN_NODE_LIMIT)
+        log.warn('messages have no target queue: retaining them', { vhost, queue, retained_in: command.name })
       if (outcome.ok) {
         goOn()
         return
       }
-      const { vhost, name: queue } = record
+      this.#isAbandoned = isSourceDeleted
       log.warn('cannot declare the queue for dropped messages: retrying', { vhost, queue, reason: outcome.error.kind })
       timers.after(RETRY_MS, goOn)
     })
@@ -79,7 +118,7 @@ export class DroppedStore {
  * Policies do not apply to the queue of a delayed or transactional exchange. It takes the retention keys from the
  * exchange's policy, or else from the queue policy that matches its own name.
  */
-function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
+export function keepDroppedOf(metadata: Metadata, record: QueueRecord): KeepDroppedSettings | undefined {
   const { vhost, name, durable, settings } = record
   if (exchangeOf(record) === undefined) return durable && !roleOf(name).isInternal ? settings.keepDropped : undefined
   return (

@@ -95,6 +95,8 @@ export interface PublishingDependencies {
   /** As `MessageDispatcher.delayFor`. */
   readonly delayFor: (headers: FieldTable) => number
   readonly selectors: TargetSelectors
+  /** As in `QueueDirectoryOptions`. */
+  readonly unroutableBytesMax: number
 }
 
 interface InternalPublisherOptions extends PublishingDependencies {

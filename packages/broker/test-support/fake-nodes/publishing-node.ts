@@ -75,6 +75,7 @@ export class PublishingNode {
     isStopped: () => this.isStopped,
     account: new NodeMemory(this.time).open(),
     keepsCopy: () => true,
+    unroutableBytesMax: 0,
     selectors: new TargetSelectors(),
     delayFor: (headers) => Number(tableToPlain(headers)['x-delay'] ?? 0),
   })

@@ -125,7 +125,11 @@ function spareName({ uid }: QueueRecord): QueueName {
 /** `known` replaces the former names and declarations that the change would leave. */
 function performChange(target: Change, before: QueueRecord, command: ChangeQueue, known?: Partial<FormerQueue>): void {
   const { state, index } = target
-  const droppedQueue = state.queue(before.vhost, droppedQueueName(before.name))
+  const ownDropped = state.queue(before.vhost, droppedQueueName(before.name))
+  // The messages of an earlier queue with the new name may still be retained (DROPPED-1). Both queues then stay as they are.
+  const isNameTaken =
+    before.name !== command.name && state.queue(before.vhost, droppedQueueName(command.name)) !== undefined
+  const droppedQueue = isNameTaken ? undefined : ownDropped
   const changed = changedQueue(state, before, command, index)
   target.changeQueue(before, { ...changed, former: changed.former && { ...changed.former, ...known } })
   if (droppedQueue !== undefined)

@@ -2,6 +2,7 @@
 
 import { bool } from '@warren/codec'
 import type { Epoch, ExchangeName, NodeId, QueueUid } from '@warren/kernel'
+import { argumentsWithoutSource, isRetaining, mayLackSource } from '../arguments/dropped-queue.ts'
 import { isExpiryLossless } from '../arguments/expiry-strategy.ts'
 import { type Difference, differentValue } from '../arguments/field-equality.ts'
 import { differenceInPlace } from '../arguments/former-queue.ts'
@@ -31,6 +32,7 @@ import { spreadInGroup } from '../state/groups/node-groups.ts'
 import { isWanted, placeGroup, placeNew, placesOf } from '../state/placement.ts'
 import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange, removeInbound } from './binding.ts'
 import { withHealthyLeader } from './members/demotion.ts'
 import { queueLimitReached } from './parameter.ts'
@@ -42,10 +44,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
   const { vhost, name } = command
   const topology = state.vhosts.get(vhost)
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost })
-  const source = retainedFrom(name)
-  // The source queue was deleted meanwhile.
-  const isWithoutSource = source !== undefined && !topology.queues.has(source)
-  if (isWithoutSource || (!command.serverNamed && isReservedName(name))) {
+  if (lacksSource(state, command) || (!command.serverNamed && isReservedName(name))) {
     return refuse({ kind: 'reservedPrefix', entity: 'queue', name })
   }
   const existing = topology.queue(name)?.record
@@ -70,6 +69,13 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
     if (existing !== undefined) removeReplaced(target, existing)
     return { kind: 'queueDeclared', changed: true, queue: addQueue(target, command) }
   })
+}
+
+/** True for a queue of dropped messages whose source was deleted meanwhile, unless it is meant to outlive that. */
+function lacksSource(state: MetadataState, { vhost, name, arguments: declared }: DeclareQueue): boolean {
+  const source = retainedFrom(name)
+  if (source === undefined || state.queue(vhost, source) !== undefined) return false
+  return !hasCapability(state.featureFlags, 'unroutableRetention') || !mayLackSource(name, declared)
 }
 
 /** ABSENCE-4. Auto-delete exchanges stay, because the client has just declared them and is about to bind the new queue. */
@@ -103,8 +109,7 @@ export function decideMergeQueue(state: MetadataState, command: DeclareQueue): D
   const topology = state.vhosts.get(vhost)
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost })
   if (topology.queue(name) !== undefined) return keep()
-  const source = retainedFrom(name)
-  if (source !== undefined && !topology.queues.has(source)) return keep()
+  if (lacksSource(state, command)) return keep()
   const running = [...state.members.values()].find((member) => member.running)?.id
   const home = state.isPrimary(leader) ? leader : (running ?? state.memberIds('primary')[0])
   return change((target) => {
@@ -146,10 +151,25 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
   if (isSparedBySwitchover(state, queue, command)) return keep({ kind: 'queueDeleted', changed: false, queue })
   return changeTo((target) => {
     const retained = topology.queues.get(droppedQueueName(queue.name))?.record
-    if (retained !== undefined) removeQueue(target, retained, 'deleted')
+    if (retained !== undefined && keepsRetained(state, queue, command)) detachRetained(target, retained)
+    else if (retained !== undefined) removeQueue(target, retained, 'deleted')
     removeQueue(target, queue, 'deleted')
     return { kind: 'queueDeleted', changed: true, queue }
   })
+}
+
+/** DROPPED-1. A queue without a dead-letter exchange has retained its messages only because of `retain-dropped`. */
+function keepsRetained(state: MetadataState, queue: QueueRecord, { epoch, unusedMs }: DeleteQueue): boolean {
+  const isAutomatic = unusedMs !== undefined || (queue.autoDelete && epoch !== undefined)
+  return isAutomatic && !isRetaining(queue) && hasCapability(state.featureFlags, 'unroutableRetention')
+}
+
+function detachRetained(target: Change, retained: QueueRecord): void {
+  const declared = argumentsWithoutSource(retained.name, retained.arguments)
+  if (declared === retained.arguments) return
+  const definition = target.state.definitionFor(retained, retained.settings.type)
+  const settings = queueSettings(declared, definition, false, retained.quorumDefaults)
+  target.changeQueue(retained, { ...retained, arguments: declared, settings })
 }
 
 /** SITE-8. The queue's leader has found it unused, but only because the switchover has disconnected its consumers. */

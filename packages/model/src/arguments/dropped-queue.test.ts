@@ -1,9 +1,11 @@
 import { type FieldTable, longstr, plainToTable } from '@warren/codec'
 import { present } from '@warren/kernel'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { changeQueue, clusterAfter, exchangeWith, guest, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
 import {
+  allFlagsExcept,
   bootstrapped,
+  currentCluster,
   declareQueue,
   hare,
   mirroredCluster,
@@ -13,10 +15,14 @@ import {
   vhost,
   vole,
 } from '../metadata.arbitrary.ts'
+import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
+import { WARREN_0_8 } from '../schema/feature-flags.ts'
 import { retainedFrom } from '../schema/names.ts'
 import type { QueueRecord } from '../schema/record.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 import { declareDroppedQueue, isRetaining } from './dropped-queue.ts'
+import { expiryStrategyOf } from './expiry-strategy.ts'
 
 let replica: Replica
 
@@ -120,4 +126,48 @@ test('an internal queue retains no dropped messages of its own', () => {
   const replica = clusterAfter([setPolicy('p', '', { 'retain-dropped': 5 }), exchangeWith('x', 'x-recent-history')])
 
   expect(isRetaining(present(replica.queue('amq.recent-history.x')))).toBe(false)
+})
+
+describe('the messages of a source that is deleted automatically (DROPPED-1)', () => {
+  const EXPIRING = { 'x-dead-letter-exchange': 'x', 'x-expires': 5 }
+  const EXPIRED = { kind: 'deleteQueue', vhost, name: 'q', force: false, epoch: 1, unusedMs: 5 }
+  const withRetained = (declared, cluster = currentCluster([hare]), name = 'q') => {
+    cluster.do(queueWith(name, declared))
+    cluster.do(declareDroppedQueue(cluster.queue(name)))
+    return cluster
+  }
+
+  test('stay in a queue that expires without loss, also after a snapshot', () => {
+    const cluster = withRetained(EXPIRING)
+
+    cluster.do(EXPIRED)
+
+    const restored = Metadata.restore(cluster.metadata.snapshot())
+    expect(expiryStrategyOf(cluster.queue('amq.dropped.q'))).toBe('when-empty')
+    expect(restored.queue(vhost, 'amq.dropped.q').settings).toEqual(cluster.queue('amq.dropped.q').settings)
+    expect(restored.hash()).toBe(cluster.metadata.hash())
+  })
+
+  test.each([
+    ['on request', EXPIRING, { unusedMs: undefined }, FEATURE_FLAG_NAMES],
+    ['that has only retain-dropped', { 'x-retain-dropped': 5, 'x-expires': 5 }, {}, FEATURE_FLAG_NAMES],
+    ['before the feature flag', EXPIRING, {}, allFlagsExcept(WARREN_0_8)],
+  ])('are deleted with a source %s', (_, declared, facts, flags) => {
+    const cluster = withRetained(declared, currentCluster([hare], flags))
+
+    cluster.do({ ...EXPIRED, ...facts })
+
+    expect(cluster.queue('amq.dropped.q')).toBeUndefined()
+  })
+
+  test('stay when another queue with retained messages gets its name', () => {
+    const cluster = withRetained({}, withRetained(EXPIRING), 'other')
+    const uids = () => ['amq.dropped.q', 'amq.dropped.other'].map((name) => cluster.queue(name)?.uid)
+    const before = uids()
+    cluster.do(EXPIRED)
+
+    cluster.do({ kind: 'changeQueue', uid: cluster.queue('other').uid, name: 'q', arguments: [], forgets: false })
+
+    expect(uids()).toEqual(before)
+  })
 })

@@ -1,15 +1,16 @@
 /** What becomes of the messages of a queue whose `x-expires` period has passed (`x-expires-strategy`). */
-import { roleOf } from '../schema/names.ts'
+import { retainedFrom, roleOf } from '../schema/names.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { valuesOf } from './queue-settings.ts'
 import type { SettingValues } from './setting-table.ts'
 
 type NamedQueue = Pick<QueueRecord, 'name' | 'settings'>
 
-/** The strategy does not apply to internal queues: a delay queue would release its messages early. */
+/** The strategy applies to no internal queue but that of dropped messages: a delay queue would release its messages early. */
 export function expiryStrategyOf({ name, settings }: NamedQueue): NonNullable<SettingValues['expiresStrategy']> {
   const strategy = settings.expiresMs === undefined ? undefined : valuesOf(settings).expiresStrategy
-  return strategy === undefined || roleOf(name).isInternal ? 'drop' : strategy
+  if (strategy === undefined) return 'drop'
+  return roleOf(name).isInternal && retainedFrom(name) === undefined ? 'drop' : strategy
 }
 
 /** The queue expires, but only when it is empty. */

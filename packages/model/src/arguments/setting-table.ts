@@ -207,7 +207,7 @@ export const SETTINGS = {
     form: {
       title: 'Dropped message retention',
       kind: 'duration',
-      help: 'How long dropped messages can be browsed and restored. Ignored with a dead letter exchange.',
+      help: 'How long dropped messages can be browsed and restored. With a dead letter exchange, only unroutable ones are kept.',
     },
     rabbitmq: RETENTION,
   },

@@ -24,6 +24,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",
   },
+  unroutableRetention: {
+    flag: WARREN_0_8,
+    without: 'A dead-lettered, due or committed message without a target is dropped, unless retain-dropped is set.',
+  },
   equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
   keepsStalledQueues: {
     flag: WARREN_0_8,

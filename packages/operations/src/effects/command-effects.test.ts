@@ -79,9 +79,9 @@ test.each([
   ['fanout', '', undefined, ['q dead_lettered 3']],
   ['topic', '#', undefined, ['q dead_lettered 3']],
   ['direct', 'k', 'k', ['q dead_lettered 3']],
-  ['direct', 'k', 'other', ['q lost 3']],
-  ['direct', 'k', undefined, ['q lost <=3', 'q dead_lettered <=3']],
-  ['topic', '*', undefined, ['q lost <=3', 'q dead_lettered <=3']],
+  ['direct', 'k', 'other', ['q retained 3']],
+  ['direct', 'k', undefined, ['q dead_lettered <=3', 'q retained <=3']],
+  ['topic', '*', undefined, ['q dead_lettered <=3', 'q retained <=3']],
 ])('a %s dead-letter exchange bound with "%s", and the key %s, gives %j', async (type, bound, key, expected) => {
   const cluster = withBacklog()
   cluster.declareExchange('dlx', type)
@@ -90,6 +90,18 @@ test.each([
 
   const rule = { 'max-length': 7, 'dead-letter-exchange': 'dlx', 'dead-letter-routing-key': key }
   expect(fates(await effectsOf(cluster, policy(rule)))).toEqual(expected)
+})
+
+test.each([
+  [0, ['q lost 3']],
+  [1, ['q lost <=3', 'q retained 3']],
+])('without a dead-letter target, a node that retains %i bytes gives %j', async (bytesMax, expected) => {
+  const cluster = withBacklog()
+  cluster.at('b').app.unroutableLimit = () => bytesMax
+
+  expect(fates(await effectsOf(cluster, policy({ 'max-length': 7, 'dead-letter-exchange': 'missing' })))).toEqual(
+    expected,
+  )
 })
 
 test("dead-lettered messages that exceed their target's limit are a loss there", async () => {

@@ -49,7 +49,7 @@ export async function effectsOfTrial(context: ActionContext, trial: Trial): Prom
   const parts = await Promise.all([
     deletionEffects(context, deletedQueues(metadata, events)),
     changeEffects(context, changedQueues(trial), trial.metadata),
-    routingEffects(metadata, trial),
+    routingEffects(context, metadata, trial),
     linkEffects(context, trial),
     limitEffects(context, trial),
     endedConnections(context, events),

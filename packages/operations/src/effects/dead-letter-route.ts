@@ -1,6 +1,7 @@
 /** Where the messages go that a queue drops, as far as the definitions decide that. */
 import type { ExchangeName } from '@warren/kernel'
-import { type Metadata, type QueueRecord, roleOf } from '@warren/model'
+import { type Metadata, mayRetainUnroutable, type QueueRecord } from '@warren/model'
+import type { Place } from '../node/node-control.ts'
 
 export type DeadLetterRoute =
   /** The queue has no dead-letter exchange, or that exchange routes nothing to another queue. */
@@ -34,7 +35,10 @@ function leadsToQueue(metadata: Metadata, { vhost, uid }: QueueRecord, exchange:
   return exchange === '' || metadata.router.reachesQueue(vhost, exchange, (queue) => queue.uid !== uid)
 }
 
-/** Whether the queue stores a dropped message that no dead-letter target takes. */
-export function retainsDropped({ name, durable, settings }: QueueRecord): boolean {
-  return settings.keepDropped !== undefined && durable && !roleOf(name).isInternal
+/** The most bytes that the queue retains of the dropped messages that no dead-letter target takes; 0 if it loses them. */
+export function retainedBytesMax({ app }: Place, queue: QueueRecord): number {
+  const { keepDropped, deadLetterExchange } = queue.settings
+  if (!mayRetainUnroutable(queue)) return 0
+  if (keepDropped !== undefined) return keepDropped.bytesMax ?? Number.POSITIVE_INFINITY
+  return deadLetterExchange === undefined ? 0 : app.unroutableLimit()
 }

@@ -7,7 +7,7 @@ import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type FoundEffects, joinedEffects, type MessageEffect, queueObject } from '../registry/effects.ts'
 import { objectText } from '../registry/effects-report.ts'
-import { type DeadLetterRoute, deadLetterRoute, retainsDropped } from './dead-letter-route.ts'
+import { type DeadLetterRoute, deadLetterRoute, retainedBytesMax } from './dead-letter-route.ts'
 import { countsOf, unknownCount } from './queue-counts.ts'
 import { type QueueChange, settingTexts } from './setting-texts.ts'
 
@@ -49,7 +49,7 @@ export async function changeEffects(
     const object = queueObject(before)
     const removals = removalsOf(change, numbers).map((drop) => ({ object, fate: 'lost', ...drop }) as const)
     parts.push(refusalsOf(change, numbers))
-    parts.push(...drops.map((drop) => fateOf(change, route, drop, numbers)), { messages: removals })
+    parts.push(...drops.map((drop) => fateOf(place, change, route, drop, numbers)), { messages: removals })
   })
 
   for (const [target, count] of arrivals) {
@@ -119,6 +119,7 @@ function overflowOf(settings: QueueSettings, numbers: StatisticsJson): readonly 
 
 /** Whether dropped messages are lost, dead-lettered or retained. */
 export function fateOf(
+  place: Place,
   { before, after }: QueueChange,
   route: DeadLetterRoute,
   drop: Drop,
@@ -126,10 +127,11 @@ export function fateOf(
 ): FoundEffects {
   if (drop.count === 0) return {}
   const object = queueObject(before)
-  const { deadLetterExchange: exchange, keepDropped } = after.settings
+  const { deadLetterExchange: exchange } = after.settings
   if (route.kind === 'certain') return { messages: [{ object, fate: 'dead_lettered', ...drop }] }
 
-  const fate = retainsDropped(after) ? 'retained' : 'lost'
+  const bytesMax = retainedBytesMax(place, after)
+  const fate = bytesMax > 0 ? 'retained' : 'lost'
   const messages: MessageEffect[] = []
   if (route.kind === 'perMessage') {
     const reason = `dead-letter exchange '${exchange}' routes only some routing keys or headers to a queue`
@@ -139,7 +141,6 @@ export function fateOf(
     const cause = exchange === undefined ? '' : `, and dead-letter exchange '${exchange}' routes them to no queue`
     messages.push({ object, fate, ...drop, reason: `${drop.reason}${cause}` })
   }
-  const { bytesMax = Infinity } = keepDropped ?? {}
   if (fate === 'retained' && numbers.messageBytesReady + numbers.messageBytesUnacknowledged > bytesMax) {
     const reason = `only ${bytesMax} bytes of dropped messages are retained`
     messages.push({ object, fate: 'lost', ...drop, at_most: true, reason })
@@ -160,7 +161,7 @@ export function displacedIn(
   const count = max.bytes < Infinity ? total : Math.max(0, total - max.messages)
   const reason = 'it receives messages beyond its length limit'
   const drop = { count, unacknowledged: 0, at_most: true, reason } as const
-  return fateOf({ before: target, after: target }, deadLetterRoute(metadata, target), drop, numbers)
+  return fateOf(place, { before: target, after: target }, deadLetterRoute(metadata, target), drop, numbers)
 }
 
 /** The new settings that delete messages without dead-lettering them, each with the state in which it does. */

@@ -2,24 +2,27 @@
 import { ITEM_US } from '@warren/kernel'
 import type { ExchangeRecord, Metadata, MetadataEvent, QueueRecord } from '@warren/model'
 import { inSlices } from '../node/activity.ts'
+import type { Place } from '../node/node-control.ts'
 import { type FoundEffects, type ObjectEffect, queueObject } from '../registry/effects.ts'
-import { deadLetterRoute, retainsDropped } from './dead-letter-route.ts'
+import { deadLetterRoute, retainedBytesMax } from './dead-letter-route.ts'
 import type { Trial } from './trial.ts'
 
 /** `metadata` is the state before the trial. */
-export async function routingEffects(metadata: Metadata, trial: Trial): Promise<FoundEffects> {
+export async function routingEffects(place: Place, metadata: Metadata, trial: Trial): Promise<FoundEffects> {
   const vhosts = [...trial.vhosts]
   const sources = vhosts.flatMap((vhost) =>
     [...metadata.queues(vhost)].filter(({ settings }) => settings.deadLetterExchange !== undefined),
   )
-  const ofQueues = await inSlices().map(sources, ITEM_US.clientRow, (queue) => lostTarget(metadata, trial, queue))
+  const ofQueues = await inSlices().map(sources, ITEM_US.clientRow, (queue) =>
+    lostTarget(place, metadata, trial, queue),
+  )
   const ofExchanges = vhosts
     .flatMap((vhost) => [...metadata.exchanges(vhost)])
     .flatMap((exchange) => lostAlternate(metadata, trial, exchange))
   return { objects: [...ofQueues.flat(), ...ofExchanges, ...lostSources(trial)] }
 }
 
-function lostTarget(metadata: Metadata, trial: Trial, before: QueueRecord): readonly ObjectEffect[] {
+function lostTarget(place: Place, metadata: Metadata, trial: Trial, before: QueueRecord): readonly ObjectEffect[] {
   const after = trial.metadata.queueByUid(before.uid)
   if (after === undefined || deadLetterRoute(trial.metadata, after).kind !== 'none') return []
   if (deadLetterRoute(metadata, before).kind === 'none') return []
@@ -29,7 +32,7 @@ function lostTarget(metadata: Metadata, trial: Trial, before: QueueRecord): read
     exchange === undefined
       ? 'it no longer has a dead-letter exchange'
       : `its dead-letter exchange '${exchange}' no longer leads to a queue`
-  const otherwise = retainsDropped(after) ? 'are retained as dropped' : 'are lost'
+  const otherwise = retainedBytesMax(place, after) > 0 ? 'are retained as dropped' : 'are lost'
   const fate = keepsUnroutable === true && exchange !== undefined ? 'wait in the queue' : otherwise
   const reason = `${cause}, so the messages that it rejects, expires or drops ${fate}`
   return [{ object: queueObject(before), change: 'harmed', reason }]

@@ -60,6 +60,7 @@ export const NODE_FINDINGS = {
   future_timestamps: 'warning',
   kept_messages: 'warning',
   dead_letters_blocked: 'warning',
+  unroutable_retained: 'warning',
   commits_blocked: 'warning',
   old_transaction: 'warning',
   publishes_nacked: 'warning',

@@ -4,7 +4,7 @@
  */
 
 import { ITEM_US } from '@warren/kernel'
-import type { Metadata } from '@warren/model'
+import { hasCapability, isRetaining, type Metadata, retainedFrom } from '@warren/model'
 import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
 import { expiringListeners } from '../cluster/health.ts'
@@ -40,6 +40,11 @@ export function queueContext(app: AppControl): QueueContext {
     wallMs: Date.now(),
     isDeadLetterTarget: deadLetterTargets(app.metadata),
     hasExpiringHead: ({ uid }) => app.observedQueue(uid)?.waits.hasExpiringHead() === true,
+    holdsUnroutable: ({ vhost, name }) => {
+      const source = app.metadata.queue(vhost, retainedFrom(name) ?? name)
+      const isRequested = source !== undefined && isRetaining(source)
+      return !isRequested && hasCapability(app.metadata.featureFlags, 'unroutableRetention')
+    },
   }
 }
 

@@ -20,6 +20,7 @@ const MUTABLE_TYPES = [
   'replicas_out_of_sync',
   'damaged',
   'dead_letters_blocked',
+  'unroutable_retained',
   'publishes_nacked',
   'publishes_waiting',
   'no_consumers',

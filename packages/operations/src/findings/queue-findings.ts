@@ -1,7 +1,7 @@
 /** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
 import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
-import { COMMIT_QUEUE, type QueueRecord, roleOf, servedResource } from '@warren/model'
+import { COMMIT_QUEUE, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
 import { isBacklogName } from '@warren/shovel'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
@@ -23,6 +23,8 @@ export interface QueueContext {
   readonly isDeadLetterTarget: QueueTest
   /** Whether the first ready message has a TTL of its own. */
   readonly hasExpiringHead: QueueTest
+  /** For a queue of dropped messages: false if its source has no dead-letter exchange, and retains them on request. */
+  readonly holdsUnroutable: QueueTest
 }
 
 /** `offsets` has the first and last offset of each range. `reason` is set if the whole log cannot be opened. */
@@ -82,6 +84,11 @@ const MESSAGE_CHECKS: readonly Check[] = [
     const { deadLetterExchange: exchange = null, deadLetterRoutingKey: key = null } = record.settings
     const facts = { messages, exchange, routing_key: key, ...blockingFacts(blockingQueues) }
     return finding(record, 'dead_letters_blocked', facts)
+  },
+  ({ record, numbers }, { holdsUnroutable }) => {
+    const source = retainedFrom(record.name)
+    if (source === undefined || messagesIn(numbers) === 0 || !holdsUnroutable(record)) return undefined
+    return finding(record, 'unroutable_retained', { messages: messagesIn(numbers), source })
   },
   ({ record, transactions, blockingQueues }) => {
     if (transactions?.isBlocked !== true) return undefined

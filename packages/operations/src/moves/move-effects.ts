@@ -1,7 +1,7 @@
 /** The dry run of a move: the messages that leave the source, and those that the limits of the targets would drop. */
 import type { MessageRange } from '@warren/broker'
 import { ok, type QueueName } from '@warren/kernel'
-import type { Metadata, QueueRecord } from '@warren/model'
+import type { QueueRecord } from '@warren/model'
 import { deadLetterRoute } from '../effects/dead-letter-route.ts'
 import { type Drop, fateOf } from '../effects/queue-changes.ts'
 import { countsOf, unknownCount } from '../effects/queue-counts.ts'
@@ -129,10 +129,9 @@ async function targetEffects(
     if (!mayDrop(target)) return {}
     const own = numbers.get(target.uid)
     if (own === undefined) return { unknown: [unknownCount(context, target, 'drops')] }
-    const { metadata } = context.app
     return combinedEffects(
-      overflowEffects(metadata, target, arrivals, own),
-      expiryEffects(metadata, target, arrivals, own),
+      overflowEffects(context, target, arrivals, own),
+      expiryEffects(context, target, arrivals, own),
     )
   }
   return joinedEffects(
@@ -153,7 +152,7 @@ function arrivalNotes({ name, settings: { stream } }: QueueRecord, { messages, i
 }
 
 function overflowEffects(
-  metadata: Metadata,
+  context: ActionContext,
   target: QueueRecord,
   arrivals: Arrivals,
   numbers: StatisticsJson,
@@ -180,7 +179,7 @@ function overflowEffects(
     ? `${messageBytesMax.toLocaleString('en-US')} bytes (about ${messagesText(excess)} too many)`
     : messagesText(messagesMax)
   const drop = { count: exceedsBytes ? messages : excess, unacknowledged: 0, reason: `its length limit is ${limit}` }
-  return dropped(metadata, target, isExact ? drop : { ...drop, at_most: true }, {
+  return dropped(context, target, isExact ? drop : { ...drop, at_most: true }, {
     ...numbers,
     messageBytesReady: bodyBytes,
   })
@@ -188,7 +187,7 @@ function overflowEffects(
 
 /** A message's time in the target begins when it arrives there. */
 function expiryEffects(
-  metadata: Metadata,
+  context: ActionContext,
   target: QueueRecord,
   arrivals: Arrivals,
   numbers: StatisticsJson,
@@ -197,10 +196,16 @@ function expiryEffects(
   if (messageTtlMs === undefined) return {}
   const reason = `its messages expire unless they are consumed within ${messageTtlMs.toLocaleString('en-US')} ms`
   const drop = { count: arrivals.messages, unacknowledged: 0, at_most: true, reason } as const
-  return dropped(metadata, target, drop, { ...numbers, messageBytesReady: arrivals.bodyBytes })
+  return dropped(context, target, drop, { ...numbers, messageBytesReady: arrivals.bodyBytes })
 }
 
 /** The bytes in `numbers` decide whether the target can retain all dropped messages. */
-function dropped(metadata: Metadata, target: QueueRecord, drop: Drop, numbers: StatisticsJson): FoundEffects {
-  return fateOf({ before: target, after: target }, deadLetterRoute(metadata, target), drop, numbers)
+function dropped(context: ActionContext, target: QueueRecord, drop: Drop, numbers: StatisticsJson): FoundEffects {
+  return fateOf(
+    context,
+    { before: target, after: target },
+    deadLetterRoute(context.app.metadata, target),
+    drop,
+    numbers,
+  )
 }

@@ -285,6 +285,8 @@ export interface AppControl {
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]
+  /** The size of the unroutable messages that this node may retain without `retain-dropped`; 0 if it drops them. */
+  unroutableLimit(): number
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs

@@ -12,6 +12,7 @@ import {
   type QueueError,
   type QueueStatistics,
   type StreamDamageFacts,
+  unroutableLimit,
 } from '@warren/broker'
 import {
   answerPeers,
@@ -377,6 +378,10 @@ export class RunningApp implements AppControl {
 
   streamDamage(): readonly StreamDamageFacts[] {
     return this.#application.broker.directory.streams.damage()
+  }
+
+  unroutableLimit(): number {
+    return unroutableLimit(this.#application.broker.directory.publishing)
   }
 
   futureStreams(): readonly FutureStream[] {

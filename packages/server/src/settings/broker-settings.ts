@@ -22,6 +22,7 @@ export function brokerConfig(config: Config): BrokerConfig {
     consumerTimeoutMs: config.consumerTimeoutMs,
     cancelsTimedOutConsumers: config.consumerTimeoutResponse === 'notify_consumer',
     dormantAfterMs: config.dormantAfterMs ?? Number.POSITIVE_INFINITY,
+    unroutableBytesMax: config.unroutableBytesMax,
     mirrorSyncBytesPerSecond: config.mirrorSyncBytesPerSecond || undefined,
     annotatesEvents: config.eventProtocol === 'amqp_1_0',
     standbySyncBytesPerSecond: config.standbySyncBytesPerSecond,

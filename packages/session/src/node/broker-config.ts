@@ -72,6 +72,8 @@ export interface BrokerConfig {
   readonly unsyncedBytesMax: number
   /** An idle queue becomes dormant within this time. With Infinity, no queue does. */
   readonly dormantAfterMs: number
+  /** The limit for the unroutable messages that this node retains by default. With 0 it drops them. */
+  readonly unroutableBytesMax: number
   /** The limit for the missing messages that this node sends to each standby member. */
   readonly standbySyncBytesPerSecond: number
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
@@ -124,5 +126,6 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   channelBacklogBytesMax: 1_048_576,
   unsyncedBytesMax: 67_108_864,
   dormantAfterMs: 60_000,
+  unroutableBytesMax: 1_000_000_000,
   standbySyncBytesPerSecond: 50_000_000,
 })

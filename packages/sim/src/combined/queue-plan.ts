@@ -6,6 +6,7 @@
  */
 import type { PlainTable } from '@warren/codec'
 import type { ExchangeName, QueueName, VhostName } from '@warren/kernel'
+import { isUpgradeRun } from '../cluster/upgrade/cluster-upgrade.ts'
 import type { World } from '../world/world.ts'
 
 export const VHOST = '/' as VhostName
@@ -56,6 +57,8 @@ export interface QueuePlan {
   readonly deduplication: 'whileQueued' | 'cached' | undefined
   readonly deadLetter: DeadLetterRoute | undefined
   readonly retainsDropped: boolean
+  /** The dropped messages are retained by default, because their dead-letter exchange does not exist. */
+  readonly lacksExchange: boolean
   /** False for a wait queue, which gets its first consumer when the run drains the queues. */
   readonly hasConsumers: boolean
   /** Most of its consumers have a selector, so its messages are delivered and settled out of order. */
@@ -98,6 +101,7 @@ function drawQueuePlan(world: World, name: QueueName, later: readonly QueuePlan[
     deduplication: maybe(0.4, world.chance(0.7) ? 'cached' : 'whileQueued'),
     deadLetter: target && { target, isDelayed: world.chance(0.25) },
     retainsDropped,
+    lacksExchange: retainsDropped && !isUpgradeRun(world.seed) && (world.seed + later.length) % 2 === 0,
     hasConsumers: !isWaitQueue,
     hasSelectors: ordering !== 'spread' && world.chance(0.5),
   }
@@ -129,9 +133,11 @@ export function queueArguments(plan: QueuePlan, type: QueuePlan['type'], isSprea
     'x-delayed-retry-min': retryDelayMs,
     'x-message-deduplication': deduplication === undefined ? undefined : true,
     'x-cache-ttl': deduplication === 'cached' ? FOREVER_MS : undefined,
-    'x-dead-letter-exchange': deadLetter && (deadLetter.isDelayed ? DELAYED_EXCHANGE : ''),
+    'x-dead-letter-exchange': plan.lacksExchange
+      ? 'missing'
+      : deadLetter && (deadLetter.isDelayed ? DELAYED_EXCHANGE : ''),
     'x-dead-letter-routing-key': deadLetter?.target.name,
-    'x-retain-dropped': plan.retainsDropped ? FOREVER_MS : undefined,
+    'x-retain-dropped': plan.retainsDropped && !plan.lacksExchange ? FOREVER_MS : undefined,
   }
   const given = Object.entries(optional).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value] as const],

@@ -6,7 +6,7 @@
 
 import type { QueueDirectory } from '@warren/broker'
 import type { NodeId, QueueUid } from '@warren/kernel'
-import type { Command, MetadataEvent } from '@warren/model'
+import { type Command, type MetadataEvent, retainedFrom } from '@warren/model'
 import { changedQueues } from '../checkers/changed-queues.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import { type ClusterHooks, SimCluster } from '../cluster/sim-cluster.ts'
@@ -281,7 +281,7 @@ export class MirrorRun {
       if (event.kind !== 'queueDeleted') continue
       const { uid, name, durable } = event.queue
       this.#ledger.deleted(uid)
-      // The queue was deleted on request, or it held the dropped messages of a queue that expired.
+      // The queue was deleted on request, or it held the messages of `retain-dropped` for a queue that expired.
       if (command.kind !== 'deleteQueue' || command.uid !== uid) continue
       this.#endings.queueExpired(uid)
       if (this.#cluster.faults.isActive)
@@ -367,7 +367,10 @@ export class MirrorRun {
   }
 
   #haveExpired(): boolean {
-    for (const { settings } of this.#metadata.committed.queues()) if (settings.expiresMs !== undefined) return false
+    for (const { name, settings } of this.#metadata.committed.queues()) {
+      // The retained messages of an expired queue wait for the final consumers (DROPPED-1).
+      if (settings.expiresMs !== undefined && retainedFrom(name) === undefined) return false
+    }
     return true
   }
 }

@@ -3,7 +3,7 @@
 import { handleOf, type LocalQueue } from '@warren/broker'
 import { EMPTY_TABLE, type FieldTable, longstr, plainToTable } from '@warren/codec'
 import type { ExchangeName, NodeId, PolicyName, QueueName, QueueUid, RoutingKey, VhostName } from '@warren/kernel'
-import type { Command, QueueRecord } from '@warren/model'
+import { type Command, type QueueRecord, retainedFrom } from '@warren/model'
 import type { ClusterFaults } from '../cluster/cluster-faults.ts'
 import type { ClusterMetadata } from '../cluster/cluster-metadata.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
@@ -164,7 +164,9 @@ export class MirrorWorkload {
   }
 
   #publish(node: SimNode, publisher: SimPublisher): void {
-    const records = this.#queuesOf(node)
+    // A queue of dropped messages does not deduplicate, so it gets no publish that may be repeated.
+    const mayRepeat = this.#dependencies.sent !== undefined
+    const records = this.#queuesOf(node).filter(({ name }) => !mayRepeat || retainedFrom(name) === undefined)
     const count = this.#world.chance(0.85) ? 1 : 2
     const targets: QueueRecord[] = []
     for (let i = 0; i < count; i += 1) {

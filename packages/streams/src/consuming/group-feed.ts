@@ -103,8 +103,8 @@ export class GroupFeed implements Feed, ChunkListener, GateWaiter {
     this.#rejections = new PendingRejections(
       createLookup,
       {
-        publish: (message, reached, ended, begun) =>
-          dependencies.rejected.publish(message, this.#format, streamOptions.group, reached, ended, begun),
+        publish: (message, reached, ended, begun, isRetained) =>
+          dependencies.rejected.publish(message, this.#format, streamOptions.group, reached, ended, begun, isRetained),
         ended: (offset, outcome) => this.#rejectionEnded(offset, outcome),
       },
       dependencies,

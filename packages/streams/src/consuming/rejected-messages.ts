@@ -1,8 +1,9 @@
-/** Publishes the messages that members of groups reject to their dead-letter exchanges. */
+/** Publishes the messages that members of groups reject to their dead-letter exchanges, or to the stream's retention queue if those route them to no queue. */
 
 import type { TurnMember } from '@warren/broker'
 import {
   type DeadLetterFacts,
+  DroppedStore,
   forwardedFrom,
   InternalPublisher,
   type OutgoingMessage,
@@ -11,6 +12,7 @@ import {
 } from '@warren/broker'
 import { ByteWriter } from '@warren/codec'
 import type { QueueUid, Timer } from '@warren/kernel'
+import { DEFAULT_EXCHANGE, droppedQueueName, type QueueRecord } from '@warren/model'
 import type { ConsumerDependencies, GroupOptions, StreamMessage } from './consume-options.ts'
 import type { ContentCache, ContentFormat } from './content-cache.ts'
 import type { MessageLookup } from './message-lookup.ts'
@@ -20,11 +22,16 @@ const RETRY_MS = 1_000
 /** A stopping feed waits this long for a message that it cannot read. The next member then receives it again. */
 const STOPPING_READ_MS = 5_000
 
+/** `isUnroutable`: the message has reached no queue, and the next attempt must retain it. */
+type AttemptEnded = (isSafe: boolean, isUnroutable?: boolean) => void
+
 export class RejectedMessages {
   readonly #dependencies: ConsumerDependencies
   readonly #contents: ContentCache
   readonly #publisher: InternalPublisher
   readonly #queue: PublishQueue
+  /** By stream, the callbacks that wait for the declaration of its retention queue. */
+  readonly #awaitingStore = new Map<QueueUid, (() => void)[]>()
   #isClosed = false
 
   constructor(dependencies: ConsumerDependencies, contents: ContentCache) {
@@ -36,15 +43,17 @@ export class RejectedMessages {
 
   /**
    * `ended` gets true once every target queue has the message, and at once without a dead-letter exchange. `reached` is
-   * as in `Publication`. `begun` is called when the message has had its turn, possibly during this call.
+   * as in `Publication`. `begun` is called when the message has had its turn, possibly during this call. `isRetained`
+   * sends the message to the retention queue.
    */
   publish(
     message: StreamMessage,
     format: ContentFormat,
     group: GroupOptions | undefined,
     reached: Set<QueueUid>,
-    ended: (isSafe: boolean) => void,
+    ended: AttemptEnded,
     begun: () => void,
+    isRetained = false,
   ): void {
     if (this.#isClosed) return
     const exchange = group?.deadLetterExchange
@@ -53,14 +62,15 @@ export class RejectedMessages {
       ended(true)
       return
     }
-    const { name, vhost } = message.stream.record
+    const { record } = message.stream
+    const { name, vhost } = record
     const facts: DeadLetterFacts = {
       queue: name,
       ending: 'rejected',
       timeSeconds: Math.floor(this.#dependencies.clock.wallMs() / 1000),
-      exchange,
-      routingKey: group.deadLetterRoutingKey,
-      ...forwardedFrom(message.stream.record, message.source, undefined),
+      exchange: isRetained ? undefined : exchange,
+      routingKey: isRetained ? undefined : group.deadLetterRoutingKey,
+      ...forwardedFrom(record, message.source, undefined),
       recentDeaths: 0,
     }
     const contents = this.#contents
@@ -72,8 +82,9 @@ export class RejectedMessages {
       vhost,
       exchange,
       isDeadLetter: true,
+      ...(isRetained && { exchange: DEFAULT_EXCHANGE, routingKey: droppedQueueName(name), extraKeys: [] }),
       reached,
-      ended,
+      ended: (isSafe) => (isSafe && reached.size === 0 ? this.#unroutable(record, isRetained, ended) : ended(isSafe)),
     }
     this.#queue.add(vhost, () => {
       if (this.#isClosed) return false
@@ -81,6 +92,32 @@ export class RejectedMessages {
       begun()
       return false
     })
+  }
+
+  /** `wasRetained`: the retention queue is missing too, so its declaration has failed or it was deleted. */
+  #unroutable(record: QueueRecord, wasRetained: boolean, ended: AttemptEnded): void {
+    const scheduleFlush = (): void => {
+      const waiting = this.#awaitingStore.get(record.uid) ?? []
+      this.#awaitingStore.delete(record.uid)
+      if (!this.#isClosed) for (const retry of waiting) retry()
+    }
+    const store = new DroppedStore({ record, scheduleFlush }, this.#dependencies)
+    if (store.unroutableSettings === undefined) {
+      const detail = 'the dead-lettered message reached no queue'
+      this.#dependencies.refusals.record({ cause: 'unroutable', outcome: 'drop', queue: record, detail })
+      ended(true)
+      return
+    }
+
+    // A repeated failure waits for the next retry, and lets a stopping member leave.
+    const retry = (): void => ended(false, !wasRetained)
+    const waiting = this.#awaitingStore.get(record.uid)
+    if (waiting !== undefined) {
+      waiting.push(retry)
+      return
+    }
+    this.#awaitingStore.set(record.uid, [retry])
+    if (store.isReady(true)) scheduleFlush()
   }
 
   close(): void {
@@ -94,7 +131,13 @@ export type RejectionOutcome = 'deadLettered' | 'removed' | 'abandoned'
 
 interface RejectionHost {
   /** As `RejectedMessages.publish`. */
-  publish(message: StreamMessage, reached: Set<QueueUid>, ended: (isSafe: boolean) => void, begun: () => void): void
+  publish(
+    message: StreamMessage,
+    reached: Set<QueueUid>,
+    ended: AttemptEnded,
+    begun: () => void,
+    isRetained: boolean,
+  ): void
   /** Called once for each `add`. */
   ended(offset: number, outcome: RejectionOutcome): void
 }
@@ -102,6 +145,7 @@ interface RejectionHost {
 interface Rejection {
   readonly offset: number
   readonly reached: Set<QueueUid>
+  readonly isRetained: boolean
 }
 
 /** The rejected messages of one feed, until their dead-letter queues have them. Each attempt reads its message again. */
@@ -132,7 +176,7 @@ export class PendingRejections implements TurnMember {
 
   add(offset: number): void {
     this.size += 1
-    this.#read({ offset, reached: new Set() })
+    this.#read({ offset, reached: new Set(), isRetained: false })
   }
 
   /** From now on, a failed attempt is the last one. */
@@ -178,7 +222,9 @@ export class PendingRejections implements TurnMember {
       if (hasReturned) this.#dependencies.turn.queueDirty(this)
     }
     this.#isPublishWaiting = true
-    this.#host.publish(message, rejection.reached, (isSafe) => this.#published(rejection, isSafe), begun)
+    const ended: AttemptEnded = (isSafe, isUnroutable) =>
+      isUnroutable === true ? this.#read({ ...rejection, isRetained: true }) : this.#published(rejection, isSafe)
+    this.#host.publish(message, rejection.reached, ended, begun, rejection.isRetained)
     hasReturned = true
   }
 

@@ -241,14 +241,14 @@ export class Releaser {
     this.#table.forget(dependencies.clock.wallMs(), (index) => queue.remove(index))
   }
 
-  /** A committed message goes to the queue of `retain-dropped`, if that is set. Undefined if the message must wait. */
+  /** A committed message goes to the retention queue, unless the node drops it. Undefined if the message must wait. */
   #targetsOfUnroutable({ decision: { outcome } }: DecidedMessage): readonly QueueUid[] | undefined {
     const { queue, dropped, dependencies } = this.#stored
-    const isDropped = outcome === 'commit' && dropped.settings === undefined
+    const isDropped = outcome === 'commit' && dropped.unroutableSettings === undefined
     if (!this.#hasWarned)
       this.#stored.warn('transactional message is unroutable', { outcome, action: isDropped ? 'drop' : 'keep' })
     this.#hasWarned = true
-    if (outcome !== 'commit' || !dropped.isReady()) return undefined
+    if (outcome !== 'commit' || !dropped.isReady(true)) return undefined
     this.#counts.unroutable += 1
     const kept = dependencies.metadata.current.queue(queue.record.vhost, droppedQueueName(queue.record.name))
     return isDropped || kept === undefined ? [] : [kept.uid]

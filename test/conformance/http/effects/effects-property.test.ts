@@ -29,6 +29,7 @@ const QUEUE = fc.record({
     { 'x-queue-type': 'quorum' },
     { 'x-dead-letter-exchange': 'dlx' },
     { 'x-dead-letter-exchange': 'mistyped' },
+    { 'x-dead-letter-exchange': 'mistyped', 'x-queue-type': 'quorum' },
     { 'x-retain-dropped': 600_000 },
     { 'x-overflow': 'reject-publish' },
   ),

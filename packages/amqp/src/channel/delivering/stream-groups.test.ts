@@ -114,6 +114,32 @@ describe('a group on a stream', () => {
     })
   })
 
+  test('a rejected message without a target is retained before it is committed', async () => {
+    const member = await join({ 'x-dead-letter-exchange': 'amq.direct', 'x-dead-letter-routing-key': 'failed' })
+    await publishAll(publisher, 's', 'a b')
+    for (const tag of [1, 2]) member.reject(tag, false)
+    member.client.vanish()
+    await cluster.pass(500)
+    expect(await storedOffset()).toBe(1n)
+    await cluster.restart('a', true)
+
+    const client = await openClient(cluster)
+    const get = () => client.call(1, { kind: 'basic.get', queue: 'amq.dropped.s', noAck: true })
+    const [first, second] = [await get(), await get()]
+    expect(`${first.body} ${second.body}`).toBe('a b')
+    expect(first.method.routingKey).toBe('s')
+    expect(tableToPlain(first.properties.headers)['x-first-death-reason']).toBe('rejected')
+  })
+
+  test('a rejected message is skipped without a dead-letter exchange', async () => {
+    const member = await join()
+    await publishAll(publisher, 's', 'a')
+    member.reject(1, false)
+
+    expect(await storedOffset()).toBe(0n)
+    expect(cluster.node().metadata.current.queue('/', 'amq.dropped.s')).toBeUndefined()
+  })
+
   test('a node that stops commits the last acknowledgements first', async () => {
     const member = await join()
     await publishAll(publisher, 's', 'a b')

@@ -51,6 +51,15 @@ async function open(settings = {}, nodes = ['a']) {
   return { cluster, ...user }
 }
 
+test('an unroutable committed message is retained by default', async () => {
+  const { cluster, prepare, decide, bodies } = await open()
+  await prepare('t', 'kept', {}, 'unbound')
+  await decide('t', 'commit')
+  await cluster.pass(2_000)
+
+  expect(await bodies(`amq.dropped.${PENDING}`)).toEqual(['kept'])
+})
+
 test('retain-dropped keeps an unroutable committed message for its time', async () => {
   const { cluster, prepare, decide, bodies } = await open()
   const policy = { name: 'keep', pattern: '^tx$', applyTo: 'exchanges', definition: '{"retain-dropped":60000}' }

@@ -401,6 +401,7 @@ export function publishingThrough(
     refusals,
     scheduler,
     isStopped,
+    unroutableBytesMax: node.unroutableBytesMax,
     keepsCopy: (queue) => {
       if (isStopped()) return false
       const target = handleOf(queue)

@@ -37,6 +37,8 @@ export interface QueueDirectoryOptions {
   readonly unsyncedBytesMax: number
   /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
   readonly dormantAfterMs: number
+  /** The limit for the unroutable messages that this node retains by default. With 0 it drops them. */
+  readonly unroutableBytesMax: number
   /** The limit for the missing messages that this node sends to each standby member. If absent, there is none. */
   readonly standbySyncBytesPerSecond?: number
   /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */

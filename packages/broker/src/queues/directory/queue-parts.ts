@@ -20,6 +20,7 @@ import { slotOf } from '@warren/queue'
 import type { Account } from '@warren/resources'
 import { LimitTable, StorageQuotas, StoredTotals, TransitMemory } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
+import { UnroutableBudget } from '../../dead-letters/unroutable-budget.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { Turn } from '../../turn.ts'
 import { ExtensionHook } from '../deduplication/extension-hook.ts'
@@ -90,6 +91,7 @@ export class QueueParts {
   readonly roles: QueueRoles
   readonly streams: StreamPlugin
   readonly #waiting: WaitingPublishes
+  readonly #unroutable: UnroutableBudget
   readonly #directory: Directory
   readonly #account: Account
   readonly #commits: CommitService | undefined
@@ -108,7 +110,7 @@ export class QueueParts {
 
   constructor(options: QueueDirectoryOptions, directory: Directory) {
     const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
-    const { nodeId, metadata, messageLog, turn, clock } = options
+    const { nodeId, metadata, messageLog, turn, clock, limits = new LimitTable(metadata) } = options
     this.#directory = directory
     this.#account = options.account
     this.#messageLog = messageLog
@@ -124,7 +126,6 @@ export class QueueParts {
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax, metadata)
     this.#waiting = this.#createWaiting(settings)
     this.dispatcher = this.#createDispatcher(settings)
-    const limits = options.limits ?? new LimitTable(metadata)
     this.stored = this.#createTotals()
     this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
 
@@ -144,6 +145,7 @@ export class QueueParts {
     this.groupHolders = new GroupHolders(this.claims.holders, shared)
     this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
     this.standby = new QueueStandby(shared)
+    this.#unroutable = this.#createBudget(shared, limits)
 
     this.local = new LocalQueues({
       ...shared,
@@ -240,6 +242,7 @@ export class QueueParts {
     this.#messageLog.damage.reportAll()
     this.streams.reconcile()
     this.#waiting.open()
+    this.#unroutable.reconcile()
 
     this.#unsubscribe.push(
       this.#metadata.onEvents(
@@ -250,6 +253,7 @@ export class QueueParts {
           this.mirrors.onEvents(events)
           this.streams.onEvents(events)
           this.stored.onEvents(events)
+          this.#unroutable.onEvents(events)
           this.links.metadataAdvanced()
         },
         () => {
@@ -264,6 +268,7 @@ export class QueueParts {
         this.streams.reconcile()
         this.roles.reconcile()
         this.stored.reconcile()
+        this.#unroutable.reconcile()
       }),
     )
 
@@ -330,6 +335,16 @@ export class QueueParts {
     })
   }
 
+  #createBudget(settings: Omit<QueueDirectoryOptions, 'recovered'>, limits: LimitTable): UnroutableBudget {
+    return new UnroutableBudget({
+      ...settings,
+      limits,
+      stored: this.stored,
+      spareDiskBytes: () => this.standby.replicas.capacity.resources().spareDiskBytes,
+      leaderOf: (uid) => this.#directory.localQueue(uid)?.operator,
+    })
+  }
+
   #createTotals(): StoredTotals {
     return new StoredTotals({
       nodeId: this.#nodeId,
@@ -366,6 +381,7 @@ export class QueueParts {
       this.local.setbacks.check(this.#clock.wallMs(), this.#clock.nowMs())
       this.streams.tick(this.#stalledMs)
       this.stored.tick()
+      this.#unroutable.tick()
       this.dispatcher.forgetQueues()
       this.groupHolders.tick(this.#directory.generation)
       this.#transactions?.tick()

@@ -22,12 +22,20 @@ import { contentsOf, type LocalStatistics, type QueueContents } from './pump/que
 /** The figures of a queue that this node leads, which a dormant queue reports too. They are valid in the current turn. */
 export type ObservedQueue = Omit<
   LeaderQueue,
-  'prepareHandOver' | 'mover' | 'peek' | 'forgetLost' | 'endRetryDelays' | 'waitingRange' | 'purgeRange'
+  | 'prepareHandOver'
+  | 'mover'
+  | 'peek'
+  | 'forgetLost'
+  | 'endRetryDelays'
+  | 'waitingRange'
+  | 'purgeRange'
+  | 'dropOldestWhile'
 >
 
 type OperatedQueue = Parameters<typeof forgetLost>[0] & {
   readonly uid: QueueUid
   readonly record: QueueRecord
+  readonly isClosed: boolean
   readonly lastIndex: LogIndex
   readonly waits: MessageWaits
   readonly notes: QueueNotes
@@ -140,6 +148,16 @@ export class LeaderQueue {
   /** Drops the messages of the range that are still ready or delayed, and reports their number. */
   purgeRange(range: MessageRange, done: (result: Result<number, QueueError>) => void): void {
     this.#queue.purge(done, range)
+  }
+
+  /** As `SlicedWork.purgeWhile`. */
+  dropOldestWhile(isOver: () => boolean, done: (count: number) => void): void {
+    const { pump } = this.#queue
+    pump.afterDeliveries(() => {
+      if (this.#queue.isClosed) return done(0)
+      pump.sliced.purgeWhile(isOver, done)
+      pump.scheduleFlush()
+    })
   }
 
   /** Makes all messages ready that wait for a retry, and returns their number. */

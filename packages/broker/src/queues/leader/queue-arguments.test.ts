@@ -180,7 +180,7 @@ test('a dead letter that a full queue refuses goes on from there, once', async (
   }
 })
 
-test('a dead letter for which its queue can never have room is dropped, and holds up nothing', async () => {
+test('a dead letter for which its queue can never have room is retained, and holds up nothing', async () => {
   const toSmall = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'small' }
   const { cluster, publish, after } = await open({ 'x-message-ttl': 10, ...toSmall })
   const small = await cluster.declare('small', 'a', {
@@ -189,7 +189,8 @@ test('a dead letter for which its queue can never have room is dropped, and hold
   publish('large', { bytes: 50 })
   publish('one')
   await after(10)
-  expect(cluster.node('a').messageLog.liveMessages).toBe(1)
+  const retained = cluster.node('a').metadata.current.queue('/', 'amq.dropped.q')
+  expect(await cluster.texts(cluster.handle('a', retained.uid), 1)).toEqual(['large'])
   expect(await cluster.texts(cluster.handle('a', small), 1)).toEqual(['one'])
 })
 

@@ -29,6 +29,11 @@ export interface UpgradeReport {
   readonly flagsEnabled: number
 }
 
+/** Whether the run with this seed begins without the newest feature flag. */
+export function isUpgradeRun(seed: number): boolean {
+  return drawCondition(seed, 'upgrade', SHARE) !== undefined
+}
+
 export class ClusterUpgrade {
   readonly #world: World
   readonly #nodes: () => readonly UpgradedNode[]

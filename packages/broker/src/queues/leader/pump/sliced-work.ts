@@ -115,6 +115,21 @@ export class SlicedWork {
     this.whenDone(() => done(count))
   }
 
+  /** Drops the oldest ready messages for as long as `isOver` is true, but no later ones. `done` is as for `purge`. */
+  purgeWhile(isOver: () => boolean, done: (count: number) => void): void {
+    const { lastIndex } = this.#machine
+    let count = 0
+    const work = (max: number): number => {
+      let dropped = 0
+      while (dropped < max && isOver() && this.#machine.purge(lastIndex, 1) === 1) dropped += 1
+      count += dropped
+      return dropped
+    }
+    this.#jobs.push({ cost: RETURN_COST, work })
+    this.step()
+    this.whenDone(() => done(count))
+  }
+
   /** Pumps until nothing is left to do. Returns false if one slice was not enough; a job then does the remainder. */
   pumpAll(nowMs: number): boolean {
     let deliveriesLeft = DROPPED_MAX - this.#pump(DROPPED_MAX, nowMs)

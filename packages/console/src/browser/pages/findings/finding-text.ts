@@ -154,6 +154,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable, or no queue is bound. Drain it, raise its length limit, start its node, or add a binding.`
         : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
   }),
+  unroutable_retained: ({ messages, source }) => ({
+    title: `retaining ${counted(number(messages), 'message')} that '${String(source)}' could route to no queue`,
+    advice:
+      'Add the missing exchange or binding. Then restore the messages with “ctl restore_dropped”, or move or purge them. At the node’s limit, the oldest are dropped.',
+  }),
   redelivery_loop: ({ delivered_per_second: all, redelivered_per_second: again }) => ({
     title: `redelivery loop: ${rateText(again)} of ${rateText(all)} delivered are redeliveries`,
     advice:
@@ -351,6 +356,7 @@ const LABELS = new Map<string, string>([
   ['sync_paused', 'synchronisation paused'],
   ['slow_consumers', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
+  ['unroutable_retained', 'unroutable messages'],
   ['shovel_down', 'not moving messages'],
   ['link_down', 'not moving messages'],
   ['publishes_nacked', 'nacking'],

@@ -198,10 +198,10 @@ function DroppedTab({ queue, droppedQueue }: DroppedProps): JSX.Element {
 }
 
 function ruleText(queue: Queue): string {
-  if (!keepsDropped(queue)) return 'Newly dropped messages are not retained. Set retain-dropped to retain them.'
-  if (textSetting(queue, 'dead-letter-exchange') !== undefined)
-    return 'Newly dropped messages are not retained, because they go to the dead letter exchange.'
   if (queue.durable === false) return 'A transient queue does not retain dropped messages.'
+  if (textSetting(queue, 'dead-letter-exchange') !== undefined)
+    return 'Dropped messages go to the dead letter exchange. This tab has only those that it routed to no queue.'
+  if (!keepsDropped(queue)) return 'Newly dropped messages are not retained. Set retain-dropped to retain them.'
   const [ms, bytes] = [numberSetting(queue, 'retain-dropped'), numberSetting(queue, 'retain-dropped-bytes')]
   const bounds = [
     ...(ms === undefined ? [] : [`for ${durationText(ms)}`]),
