@@ -61,6 +61,12 @@ export class OutageRound {
     const mayRestart = hasCapability(present(leader.metadata).featureFlags, 'replayAfterRestart')
     const kind = present(world.pick(mayRestart ? ['stall', 'stop', 'crash'] : ['stall']))
     await cluster.pass(world.between(1, 1000))
+    if (restartsHolder) {
+      // The check knows only when a message was published, so none from an earlier outage may still be in transit.
+      const { waiting } = present(this.#holder.application).directory.dispatcher
+      await cluster.until('SIM-STALL-6: the waiting publishes are sent', RECOVERY_MS_MAX, () => waiting.isEmpty)
+      await cluster.pass(IN_TRANSIT_MS)
+    }
 
     const beganMs = world.nowMs
     world.note('outage', leader.id, kind)
