@@ -80,6 +80,7 @@ function open(changes: RecordChanges = {}, queue = new LimitedQueue(recordWith(c
     disk: state,
     isDeleted: () => false,
     withholdUntilSafe: () => (state.withheld += 1),
+    withholdUntilShared: () => (state.withheld += 1),
     refusals: new RefusalRecorder(),
     lengthLimits: { isOn: true, takes, exceededLimit: () => 'vhost is full' },
     stored: { addOutsideQueues() {} },

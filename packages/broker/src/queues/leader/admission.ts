@@ -130,6 +130,8 @@ export interface AdmissionDependencies extends DeduplicationDependencies, Select
   isStored(uid: QueueUid): boolean
   /** The queue delivers the messages that it gets in this turn only once they are safe. */
   withholdUntilSafe(uid: QueueUid): void
+  /** Likewise, once every replica that may be its next leader has them. */
+  withholdUntilShared(uid: QueueUid): void
 }
 
 export interface DeduplicationFacts {
@@ -173,6 +175,8 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   #sequences: CommittedSequences | undefined = undefined
   #filter: PublishFilter | undefined = undefined
   #deduplicates = false
+  /** Set by the first message that has waited for the mirrors because of its id. */
+  #withholdsIds = false
   #vhost = ''
   #isBelowMinimum = false
   /** As found for the last message that needs a confirm. */
@@ -476,8 +480,13 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     const admittance =
       this.guard?.(message) === false ? this.#refuse('refused', 'storageLimit') : this.#checkLimits(message)
     if (admittance !== 'taken') this.#deduplication.refused()
-    else if (this.#mayMoveWithIds(this.#deduplication)) this.#dependencies.withholdUntilSafe(this.#queue.record.uid)
+    else if (this.#mayMoveWithIds(this.#deduplication)) this.#withholdForId()
     return admittance
+  }
+
+  #withholdForId(): void {
+    this.#withholdsIds = true
+    this.#dependencies.withholdUntilShared(this.#queue.record.uid)
   }
 
   /** FORWARD-7. Whether the message has a deduplication id, which a next leader would get only with the message. */
@@ -518,9 +527,10 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     if (this.#admittanceWithout(0, 0, message) === 'taken') return 'taken'
     this.#queue.deliverNow()
 
-    // Committed messages that consumers have credit for only wait to be safe, so they count as delivered, at the mean size.
+    // Committed messages, and those with ids, wait only to be safe if consumers have credit for them. So they count as
+    // delivered, at the mean size.
     const { readyCount, readyBytes, withheldCount } = this.#queue.machine
-    const leaving = message.isCommitted ? Math.min(withheldCount, readyCount) : 0
+    const leaving = message.isCommitted || this.#withholdsIds ? Math.min(withheldCount, readyCount) : 0
     return this.#admittanceWithout(leaving, leaving === 0 ? 0 : (readyBytes * leaving) / readyCount, message)
   }
 

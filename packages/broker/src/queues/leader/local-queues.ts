@@ -14,10 +14,10 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsEmptying, isExpiryLossless, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, isExpiryLossless, needsMajority, type QueueRecord } from '@warren/model'
 import type { Account, MemoryRefusal, StoredTotals } from '@warren/resources'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
-import type { ConfirmParts } from '../../confirm-parts.ts'
+import { type ConfirmParts, SinglePublish } from '../../confirm-parts.ts'
 import { BindingHistory } from '../../publishing/binding-history.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { CancelReason, QueueError } from '../../queue-operations.ts'
@@ -132,6 +132,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly #queues = new Map<QueueUid, LocalQueue>()
   /** The queues that withhold the messages of this turn. */
   readonly #withholding = new Set<QueueUid>()
+  /** Likewise, until their sync sets have them. */
+  readonly #sharing = new Set<QueueUid>()
   readonly departureListeners: DepartureListener[] = []
   readonly sealed = new SealedUids()
   readonly counts = new NodeCounts()
@@ -212,6 +214,26 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     const flush = (): void => {
       this.#withholding.delete(queue.uid)
       if (!queue.isClosed && !this.#isStopped) this.publisher.whenSafe(queue, () => hold.release())
+    }
+    this.turn.queueDirty({ isFlushScheduled: false, flush })
+  }
+
+  /** Below `min-in-sync` nothing becomes safe, but the queue still delivers, and its next leader is in the sync set. */
+  withholdUntilShared(uid: QueueUid): void {
+    const queue = this.#sharing.has(uid) ? undefined : this.#queues.get(uid)
+    if (queue === undefined) return
+    if (needsMajority(queue.record)) this.withholdUntilSafe(uid)
+    else this.#withholdForSyncSet(queue)
+  }
+
+  #withholdForSyncSet(queue: LocalQueue): void {
+    this.#sharing.add(queue.uid)
+    const hold = queue.pump.notes.withholdUntilMirrored()
+    const flush = (): void => {
+      this.#sharing.delete(queue.uid)
+      const tracker = new SinglePublish(() => hold.release())
+      tracker.expect(0, 1)
+      queue.mirrors?.known.await(queue.lastIndex, tracker, 0)
     }
     this.turn.queueDirty({ isFlushScheduled: false, flush })
   }

@@ -18,7 +18,7 @@
  * DELIVERY-6 A mirrored queue with message groups delivers a message only once the sync set has it. Otherwise the next
  * leader could not know which group a consumer holds. A safe watermark proves this for all messages that precede it.
  * DELIVERY-7 The same holds for any mirrored queue while a restore writes a batch to it (`restore-notes.ts`,
- * RESTORE-4).
+ * RESTORE-4), or while a message with a deduplication id is on its way to the mirrors (FORWARD-7).
  * DELIVERY-8 The messages of a commit are delivered only once they are safe, because a crash would undo or repeat the
  * commit.
  *
@@ -137,8 +137,8 @@ export class DeliveryNotes implements ConfirmParts {
   readonly #pace = new DeliveryPace()
   /** The next `#check`, if one is scheduled. */
   #checkTimer: Timer | undefined = undefined
-  /** The batches of restores that are not safe yet (DELIVERY-7). */
-  #restoredBatches = 0
+  /** The restored batches and the messages with ids that the mirrors may lack (DELIVERY-7). */
+  #mirrorHolds = 0
   /** The commits whose messages are not safe yet (DELIVERY-8). */
   #commits = 0
   #isClosed = false
@@ -156,7 +156,7 @@ export class DeliveryNotes implements ConfirmParts {
 
   /** No watermark, commit, restore or caller is pending. */
   get isAtRest(): boolean {
-    return !this.isExtending && this.#waiting.length + this.#commits + this.#restoredBatches === 0
+    return !this.isExtending && this.#waiting.length + this.#commits + this.#mirrorHolds === 0
   }
 
   /** False for a transient queue, whose deliveries would otherwise wait behind all traffic to the mirrors. */
@@ -204,25 +204,25 @@ export class DeliveryNotes implements ConfirmParts {
   update(): void {
     const { reach } = this.#machine
     const { mirrors, settings } = this.#queue.record
-    const awaitsMirrors = mirrors.length > 0 && (settings.groupKey !== undefined || this.#restoredBatches > 0)
+    const awaitsMirrors = mirrors.length > 0 && (settings.groupKey !== undefined || this.#mirrorHolds > 0)
     if (!awaitsMirrors && this.#commits === 0) reach.ceiling = Number.POSITIVE_INFINITY
     else if (reach.ceiling === Number.POSITIVE_INFINITY) reach.ceiling = 0
   }
 
   /** DELIVERY-7. Withholds the messages that are enqueued from now on. */
-  withholdRestoredBatch(): DeliveryHold {
-    this.#beginRestoredBatch()
-    return { release: () => this.#endRestoredBatch() }
+  withholdUntilMirrored(): DeliveryHold {
+    this.#beginMirrorHold()
+    return { release: () => this.#endMirrorHold() }
   }
 
-  #beginRestoredBatch(): void {
+  #beginMirrorHold(): void {
     const { reach, lastIndex } = this.#machine
-    this.#restoredBatches += 1
+    this.#mirrorHolds += 1
     if (this.#queue.record.mirrors.length > 0) reach.ceiling = Math.min(reach.ceiling, lastIndex)
   }
 
-  #endRestoredBatch(): void {
-    this.#restoredBatches -= 1
+  #endMirrorHold(): void {
+    this.#mirrorHolds -= 1
     if (this.#isClosed) return
     this.update()
     this.#pump.scheduleFlush()

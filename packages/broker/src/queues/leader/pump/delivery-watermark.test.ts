@@ -473,13 +473,13 @@ describe('a message that arrives at a waiting consumer', () => {
 
   test('during a restore waits only if the queue has mirrors (DELIVERY-7)', () => {
     const queue = new WatermarkedQueue().subscribe(5)
-    queue.notes.withholdRestoredBatch()
+    queue.notes.withholdUntilMirrored()
     expect(queue.enqueue(1).pump().delivered).toEqual([1])
   })
 
   test('of a mirrored queue waits until the last restored batch is safe (DELIVERY-7)', () => {
     const queue = new WatermarkedQueue(MIRRORED).subscribe(5).enqueue(1)
-    const [first, second] = [queue.notes.withholdRestoredBatch(), queue.notes.withholdRestoredBatch()]
+    const [first, second] = [queue.notes.withholdUntilMirrored(), queue.notes.withholdUntilMirrored()]
     queue.enqueue(1).pump()
     first.release()
     expect(queue.turn().delivered).toEqual([1])
@@ -578,7 +578,7 @@ describe('a change of the delivery order', () => {
 
 test('a closed queue calls its waiters, and then neither writes nor pumps', () => {
   const queue = backlog(5, MIRRORED).subscribe(2)
-  const holds = [queue.notes.withholdFrom(6), queue.notes.withholdRestoredBatch()]
+  const holds = [queue.notes.withholdFrom(6), queue.notes.withholdUntilMirrored()]
   let calls = 0
   queue.notes.whenExtended(() => (calls += 1))
   queue.notes.close()

@@ -247,7 +247,7 @@ test.each([
 test.each([
   ['a deletion is pending', (queue) => queue.delete({ ifUnused: false, ifEmpty: false }, () => {})],
   ['its node stops', (queue) => queue.stop()],
-  ['a restore withholds a batch', (queue) => queue.pump.notes.withholdRestoredBatch()],
+  ['a restore withholds a batch', (queue) => queue.pump.notes.withholdUntilMirrored()],
 ])('a queue is not idle while %s', async (_, begin) => {
   const { queue, cluster } = await ledQueue()
   await cluster.quiet()

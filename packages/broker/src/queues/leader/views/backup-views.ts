@@ -127,7 +127,7 @@ export class RestoreSink {
   }
 
   withholdBatch(): DeliveryHold {
-    return this.#local.pump.notes.withholdRestoredBatch()
+    return this.#local.pump.notes.withholdUntilMirrored()
   }
 
   restoreId(exchange: string, id: RememberedId): void {

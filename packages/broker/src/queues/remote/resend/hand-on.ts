@@ -17,7 +17,7 @@
  * FORWARD-6 A queue that has just opened or woken has no safe index yet. Its earlier messages are not forwarded: they were
  * safe, or the leader that has accepted them forwards them.
  * FORWARD-7 Only the next leader can tell whether it has a message's deduplication id. So a duplicate keeps its message,
- * which is published again behind the originals, and a message with an id is delivered only once it is safe.
+ * which is published again behind the originals, and a message with an id is delivered only once any next leader has it.
  */
 import { MessageRef, type Position } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
