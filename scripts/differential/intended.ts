@@ -1,10 +1,19 @@
 // The intended differences from the last release, and their tie to the changelog.
-import { type Change, type IntendedDifference, intended } from './intended-difference.ts'
+import { type Change, changes, type IntendedDifference, intended } from './intended-difference.ts'
 import type { Fact } from './outcome.ts'
 import type { Queue } from './script.ts'
 
 /** Empty after a release. */
 export const INTENDED: readonly IntendedDifference[] = [
+  intended(
+    'were dropped while the node of their durable queue or stream was stopped or had crashed',
+    changes(
+      'arrival',
+      ['missing', 'arrived'],
+      ({ batch }, { fault }) => batch.publisher.mode === 'unconfirmed' && fault !== undefined,
+    ),
+    changes('wait', ['missing', 'complete'], (_fact, { fault }) => fault !== undefined),
+  ),
   intended('Declaring a non-durable queue of an unreachable node now waits', concernsReplacedQueue),
 ]
 
