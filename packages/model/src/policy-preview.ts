@@ -70,6 +70,7 @@ export function previewPolicy(
       mergedDefinition(own?.appliedTo(type), operators?.appliedTo(type)),
       before.exclusiveOwner !== undefined,
       before.quorumDefaults,
+      before.durable,
     )
     const changed = { ...before, ...names, settings }
     const isUnmirrored = before.settings.mirroring !== undefined && settings.mirroring === undefined

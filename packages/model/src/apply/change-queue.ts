@@ -170,7 +170,7 @@ function changedQueue(state: MetadataState, before: QueueRecord, command: Change
   const operatorPolicy = state.operatorPolicies.get(vhost)?.match(type, command.name)?.record.name
   const definition = state.definitionFor({ vhost, name: command.name, policy, operatorPolicy }, type)
   const quorumDefaults = quorumDefaultsOf(command, state.featureFlags, before)
-  const settings = queueSettings(command.arguments, definition, false, quorumDefaults)
+  const settings = queueSettings(command.arguments, definition, false, quorumDefaults, before.durable)
   const declared = { name: command.name, arguments: command.arguments, quorumDefaults }
   const named = { ...before, ...declared, policy, operatorPolicy, settings }
   const queue = { ...named, former: formerOf(before, named, index, command.forgets, state.featureFlags) }

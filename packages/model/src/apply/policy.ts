@@ -162,7 +162,7 @@ export function updateQueue(target: Change, queue: QueueRecord): void {
   const { index, state } = target
   const isExclusive = queue.exclusiveOwner !== undefined
   const definition = state.definitionFor(queue, queue.settings.type)
-  const settings = queueSettings(queue.arguments, definition, isExclusive, queue.quorumDefaults)
+  const settings = queueSettings(queue.arguments, definition, isExclusive, queue.quorumDefaults, queue.durable)
   const configured = { ...queue, settings }
   // A new delivery order is recorded as for change_queue: delivery progress noted under the old order must not be reused.
   const changed = areOrderedAlike(queue.settings, settings)

@@ -269,7 +269,7 @@ export function newQueue(state: MetadataState, command: DeclareQueue, index: num
     arguments: command.arguments,
     policy,
     operatorPolicy,
-    settings: queueSettings(command.arguments, definition, owner !== undefined, quorumDefaults),
+    settings: queueSettings(command.arguments, definition, owner !== undefined, quorumDefaults, isDurable(command)),
     leader,
     epoch: FIRST_EPOCH,
     epochs: [],

@@ -40,6 +40,20 @@ test.each([
   expect(Metadata.restore(replica.metadata.snapshot()).queue(vhost, 'q').settings.deliveryLimit).toBe(expected)
 })
 
+test.each([
+  ['retain-dropped', { 'retain-dropped': 5 }, undefined],
+  ['a dead-letter exchange', { 'dead-letter-exchange': 'x' }, 3],
+])('CLASSICLIMIT-1 the limit of a non-durable queue with %s', (_, keys, expected) => {
+  const transient = (name) => ({ ...queueWith(name, {}), durable: false })
+  const commands = [transient('q'), queueWith('durable', {}), policy({ ...LIMIT, ...keys }), transient('later')]
+  const { metadata } = clusterAfter(commands)
+
+  for (const state of [metadata, Metadata.restore(metadata.snapshot())]) {
+    const limits = ['q', 'later', 'durable'].map((name) => state.queue(vhost, name).settings.deliveryLimit)
+    expect(limits).toEqual([expected, expected, 3])
+  }
+})
+
 test('the feature flag lifts the limit of a classic queue, and not that of a quorum queue', () => {
   const name = flagFor('safeClassicDeliveryLimit')
   const replica = currentCluster([hare], allFlagsExcept({ name }))

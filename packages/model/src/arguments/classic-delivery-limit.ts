@@ -9,12 +9,9 @@ import type { PolicyDefinition } from '../schema/record.ts'
 import { SETTINGS } from './setting-table.ts'
 import { SAFE_DELIVERY_LIMIT } from './settings/setting.ts'
 
-const ENABLING_SETTINGS = [
-  SETTINGS.deadLetterExchange,
-  SETTINGS.retainDropped,
-  SETTINGS.retainDroppedBytes,
-  SETTINGS.deliveryLimit,
-]
+const ENABLING_ANY_QUEUE = [SETTINGS.deadLetterExchange, SETTINGS.deliveryLimit]
+/** Only a durable queue retains messages. */
+const ENABLING_DURABLE_QUEUE = [...ENABLING_ANY_QUEUE, SETTINGS.retainDropped, SETTINGS.retainDroppedBytes]
 
 /** The definition for classic queues of a policy that is for other queues too. The same object if it has no limit. */
 export function withSafeDeliveryLimit(definition: PolicyDefinition): PolicyDefinition {
@@ -23,11 +20,11 @@ export function withSafeDeliveryLimit(definition: PolicyDefinition): PolicyDefin
 }
 
 /** Turns the limit of `withSafeDeliveryLimit` into a `delivery-limit` if it applies to this queue. */
-export function resolveDeliveryLimit(declared: FieldTable, definition: PolicyDefinition): PolicyDefinition {
+export function resolveDeliveryLimit(declared: FieldTable, definition: PolicyDefinition, isDurable: boolean): PolicyDefinition {
   const { [SAFE_DELIVERY_LIMIT]: safeLimit, 'delivery-limit': limit = -1 } = definition
   if (typeof safeLimit !== 'number') return definition
 
-  const isEnabled = ENABLING_SETTINGS.some(
+  const isEnabled = (isDurable ? ENABLING_DURABLE_QUEUE : ENABLING_ANY_QUEUE).some(
     ({ argument, policy }) =>
       tableLookup(declared, argument) !== undefined ||
       (policy.key !== 'delivery-limit' && definition[policy.key] !== undefined),

@@ -22,6 +22,7 @@ import {
   isApplied,
   OVERRIDES_OVERFLOW,
   type PolicyKey,
+  SAFE_DELIVERY_LIMIT,
   type Setting,
   TARGET_GROUP_SIZE_KEY,
 } from './settings/setting.ts'
@@ -61,9 +62,12 @@ export function queueSettings(
   definition: PolicyDefinition = NO_POLICY,
   isExclusive: boolean,
   defaults?: QuorumDefaults,
+  isDurable = true,
 ): QueueSettings {
   if (queueTypeOf(declared) === 'stream') return settingsOfStream(declared, definition)
-  if (isExclusive) return mergedSettings(declared, definition, isExclusive)
+  // The shared settings are those of a durable queue, whose delivery limit can differ (CLASSICLIMIT-1).
+  if (isExclusive || (!isDurable && definition[SAFE_DELIVERY_LIMIT] !== undefined))
+    return mergedSettings(declared, definition, isExclusive, undefined, isDurable)
   const byTable = sharedSettings.get(definition) ?? new WeakMap<FieldTable, QueueSettings>()
   const table = declared.length === 0 ? EMPTY_TABLE : declared
   const settings = byTable.get(table) ?? mergedSettings(declared, definition, isExclusive)
@@ -96,12 +100,13 @@ function mergedSettings(
   definition: PolicyDefinition,
   isExclusive: boolean,
   defaults?: QuorumDefaults,
+  isDurable = true,
 ): QueueSettings {
   const overridden = definition[OVERRIDES_OVERFLOW] === true ? SETTINGS.overflow.argument : undefined
   const declared = overridden === undefined ? given : given.filter(({ name }) => name !== overridden)
   // A queue cannot have both priorities and groups. Its own x-max-priority takes precedence over a policy.
   const priorityMax = effectiveValue(SETTINGS.maxPriority, declared)
-  const resolved = resolveDeliveryLimit(declared, definition)
+  const resolved = resolveDeliveryLimit(declared, definition, isDurable)
   const policy = keepDroppedPolicy(declared, priorityMax === undefined ? resolved : withoutGroupKey(resolved))
   const get = <Value>(setting: ValueSource<Value>) => effectiveValue(setting, declared, policy)
   const type = queueTypeOf(declared)

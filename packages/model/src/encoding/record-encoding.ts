@@ -214,7 +214,7 @@ export function readQueue(message: Read<'Queue'>, state: MetadataState): QueueRe
     arguments: declared,
     policy,
     operatorPolicy,
-    settings: queueSettings(declared, definition, exclusiveOwner !== undefined, quorumDefaults),
+    settings: queueSettings(declared, definition, exclusiveOwner !== undefined, quorumDefaults, message.durable),
     leader: state.sharedId(message.leader as NodeId),
     epoch: wireInteger(message.epoch) as Epoch,
     epochs: message.epochs.map((epoch) => readEpoch(embedded<'QueueEpoch'>(epoch), state)),
