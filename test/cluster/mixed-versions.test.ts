@@ -65,7 +65,8 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
   // This checkout's ctl asks both nodes. The release must refuse what it would otherwise run without the option.
   const askReleased = (...words: string[]) => nodeNumber(nodes, 1).ctl('delete_queue', 'on-released', ...words)
   const effects = JSON.parse(await current.mustCtl('delete_queue', 'on-released', '--dry-run', '--formatter', 'json'))
-  expect(effects).toMatchObject({ totals: { lost: 2 }, unknown: [] })
+  // The release does not report the publishes that wait on it.
+  expect(effects).toMatchObject({ totals: { lost: 2 }, unknown: [{ object: { name: nodeNumber(nodes, 1).name } }] })
   expect((await askReleased('--dry-run')).stderr).toContain("'checked:delete_queue' not found")
   expect((await askReleased('--confirmation', effects.confirmation)).stderr).toContain(
     "'checked:delete_queue' not found",

@@ -200,7 +200,7 @@ test('without a quorum, the removal of a node names its queues and what is unkno
   expect(effects.objects).toContainEqual(
     expect.objectContaining({ object: { kind: 'queue', vhost: '/', name: 'only' } }),
   )
-  expect(effects.unknown.map(({ object }) => object.name)).toEqual(['rabbit@a', 'only'])
+  expect(effects.unknown.map(({ object }) => object.name)).toEqual(['rabbit@a', 'only', 'rabbit@b', 'rabbit@c'])
 })
 
 test('the removal of a node names nothing in a vhost that the user may not see', async () => {

@@ -7,7 +7,7 @@ import type { LastKnownSize } from '../node/last-sizes.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
-import { waitingEffect, waitingPublishesOf } from '../queues/waiting-publishes.ts'
+import { countWaitingPublishes, waitingEffect } from '../queues/waiting-publishes.ts'
 import { type FoundEffects, joinedEffects, type ObjectEffect, queueObject } from '../registry/effects.ts'
 import { countsOf, unknownCount } from './queue-counts.ts'
 
@@ -16,16 +16,16 @@ export type QueueDeletion = { readonly queue: QueueRecord; readonly cause?: stri
 
 export async function deletionEffects(place: Place, deletions: readonly QueueDeletion[]): Promise<FoundEffects> {
   const queues = deletions.map(({ queue }) => queue)
-  const [counts, waiting] = await Promise.all([countsOf(place, queues), waitingPublishesOf(place, queues)])
+  const [counts, waiting] = await Promise.all([countsOf(place, queues), countWaitingPublishes(place, queues)])
   const lastSizes = await lastKnownSizes(place, queues) // Another node may have measured a queue that is down.
   const messages = deletions.flatMap(({ queue, cause }) => {
-    const count = waiting.get(queue.uid)?.messages
+    const count = waiting.sums.get(queue.uid)?.messages
     return count === undefined ? [] : waitingEffect(queue, count, cause ?? 'the queue is deleted')
   })
   const found = await inSlices().map(deletions, ITEM_US.queueAnalysis, (one) =>
     effectsOfOne(place, one, counts.get(one.queue.uid), lastSizes.get(one.queue.uid)),
   )
-  return joinedEffects([...found, { messages }])
+  return joinedEffects([...found, { messages, unknown: waiting.unknown }])
 }
 
 function effectsOfOne(

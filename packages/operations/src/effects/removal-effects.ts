@@ -72,7 +72,9 @@ export async function removalEffects(context: RemovalContext, member: MemberReco
   const running = context.node.app()
   const held = running === undefined ? {} : await heldByMember({ node: context.node, app: running }, member)
   const found = combinedEffects(staleness, { objects, notes }, await removedQueues(context, deletions), held)
-  return visibleEffects(context, found)
+  // The deletions name a silent member too.
+  const unknown = [...new Map(found.unknown.map((effect) => [effect.text, effect])).values()]
+  return visibleEffects(context, { ...found, unknown })
 }
 
 async function removedQueues({ node }: RemovalContext, deletions: readonly QueueDeletion[]): Promise<FoundEffects> {

@@ -7,7 +7,7 @@ import { type ActionContext, defineQueueAction, type Outcome, refusal, unavailab
 import { confirmedRange, messagesText } from '../registry/counted-range.ts'
 import { combinedEffects, type FoundEffects } from '../registry/effects.ts'
 import { purgeCounted, purgeEffects } from './purge-effects.ts'
-import { purgeWaiting, waitingEffect, waitingPublishesOf } from './waiting-publishes.ts'
+import { countWaitingPublishes, purgeWaiting, waitingEffect } from './waiting-publishes.ts'
 
 const PURGED = 'the queue is purged'
 
@@ -48,15 +48,14 @@ export const purgeQueue = defineQueueAction({
 async function effectsWithWaiting(context: ActionContext, queue: QueueRecord): Promise<Outcome<FoundEffects>> {
   const [found, waiting] = await Promise.all([
     purgeEffects(context, queue, PURGED),
-    waitingPublishesOf(context, [queue]),
+    countWaitingPublishes(context, [queue]),
   ])
-  const count = waiting.get(queue.uid)?.messages
-  if (!found.ok || count === undefined) return found
+  if (!found.ok) return found
+  const count = waiting.sums.get(queue.uid)?.messages ?? 0
+  if (found.value.positions === undefined)
+    return ok(combinedEffects(found.value, { messages: [waitingEffect(queue, count, PURGED)], unknown: waiting.unknown }))
   const note = `${messagesText(count)} without confirms will still arrive, unless the queue is purged without a confirmation.`
-  const isCounted = found.value.positions !== undefined
-  return ok(
-    combinedEffects(found.value, isCounted ? { notes: [note] } : { messages: [waitingEffect(queue, count, PURGED)] }),
-  )
+  return count === 0 ? found : ok(combinedEffects(found.value, { notes: [note] }))
 }
 
 function purgeRefusal({ user }: ActionContext, { name, exclusiveOwner }: QueueRecord): Outcome<never> | undefined {

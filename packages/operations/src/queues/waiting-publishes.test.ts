@@ -35,6 +35,19 @@ test("the dry run of a node's removal counts those that the node holds", async (
   expect((await heldByMember(cluster, member)).messages).toMatchObject([{ object: { name: 'q' }, count: 4 }])
 })
 
+test.each([
+  ['is stopped', (cluster) => cluster.stop('b')],
+  ['does not respond', (cluster) => cluster.unreachable.add('b')],
+])('the dry runs name a node that %s as unknown', async (_, silence) => {
+  const { cluster, queue } = holding()
+  silence(cluster)
+  const unknown = [{ object: { kind: 'node', name: 'rabbit@b' } }]
+
+  expect(await deletionEffects(cluster, [{ queue }])).toMatchObject({ messages: [{ count: 3 }], unknown })
+  expect(await heldByMember(cluster, cluster.metadata.member('b'))).toMatchObject({ unknown })
+  expect((await deletionEffects(cluster, [{ queue: { ...queue, durable: false } }])).unknown).toEqual([])
+})
+
 test('a purge drops them on all nodes, and says so if the queue itself is down', async () => {
   const { cluster, purged } = holding()
   cluster.app.purgeQueue = async () => fail({ kind: 'leaderDown' })

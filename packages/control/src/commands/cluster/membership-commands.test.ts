@@ -43,7 +43,7 @@ test('a dry run of forget_cluster_node removes nothing', async () => {
     kind: 'ok',
   })
   expect(await reply('checked:forget_cluster_node', ['rabbit@b'], { 'dry-run': true })).toMatchObject({
-    value: { summary: ["Node 'rabbit@b' will be removed."] },
+    value: { summary: [expect.stringMatching(/^Unknown: .* without confirms/), "Node 'rabbit@b' will be removed."] },
   })
   expect(node.running.forgotten).toEqual([])
 })
