@@ -13,7 +13,8 @@ export {
   SplitPublish,
 } from './confirm-parts.ts'
 export { type DeadLetterFacts, writeDeadLetter } from './dead-letters/dead-letter.ts'
-export { DroppedStore, unroutableLimit } from './dead-letters/dropped-store.ts'
+export { DroppedStore } from './dead-letters/dropped-store.ts'
+export { hasUnroutableLimit, unroutablePartOf } from './dead-letters/unroutable-budget.ts'
 export {
   countForgottenPages,
   FORGOTTEN_PAGE_PREFIX,

@@ -168,6 +168,27 @@ describe('the limit', () => {
     expect(await drain()).toBe('abcdef')
   })
 
+  test('leaves what a removed retain-dropped has kept for a queue without an exchange (UNROUTABLE-4)', async () => {
+    const { cluster, publish, drain, record } = await open({ 'x-message-ttl': 0, 'x-retain-dropped': 60_000 }, LIMITED)
+    await publish('abcdef')
+
+    await cluster.commit({ kind: 'changeQueue', uid: record('q').uid, name: 'q', arguments: [], forgets: false })
+    await cluster.pass(3_000)
+
+    expect(record('q').settings.keepDropped).toBeUndefined()
+    expect(await drain()).toBe('abcdef')
+  })
+
+  test('tells a dry run how much still fits on the disk', async () => {
+    const { cluster, publish, record, storedBytes } = await open(EXPIRING)
+    const { standby, unroutable } = cluster.node().broker.directory
+    standby.replicas.capacity.resources = () => ({ spareDiskBytes: 40_000 })
+
+    await publish('a')
+
+    expect(unroutable.capacityFor(record('q'))).toBe(Math.floor((40_000 + storedBytes()) / 4 - storedBytes()))
+  })
+
   test('lets the messages stay, but not grow, when other data fills the disk (UNROUTABLE-2)', async () => {
     const { cluster, publish, drain, dropped } = await open(EXPIRING)
     await publish('abc')

@@ -7,10 +7,11 @@
  * UNROUTABLE-2 The messages grow only while they leave most of the node's memory and spare disk space free. If other
  * data takes that space, they stop growing but stay.
  * UNROUTABLE-3 They take only a small part of a vhost's or user's storage limit, so that publishers keep the rest.
- * UNROUTABLE-4 A queue whose source has `retain-dropped` has the limits of that setting instead.
+ * UNROUTABLE-4 A queue whose source has `retain-dropped` has the limits of that setting instead. If the source has no
+ * dead-letter exchange, the queue cannot grow, so the end of that setting drops nothing.
  */
 import type { QueueUid } from '@warren/kernel'
-import { type MetadataEvent, type QueueRecord, retainedFrom } from '@warren/model'
+import { isStream, type Metadata, type MetadataEvent, type QueueRecord, retainedFrom, roleOf } from '@warren/model'
 import type { LimitTable, StoredTotals } from '@warren/resources'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
 import { keepDroppedOf, unroutableLimit } from './dropped-store.ts'
@@ -37,6 +38,17 @@ interface Retained extends RetainedBytes {
   bytes: number
 }
 
+/** Whether the node's limit covers the messages that were retained from this queue or stream (UNROUTABLE-4). */
+export function hasUnroutableLimit(metadata: Metadata, source: QueueRecord): boolean {
+  if (keepDroppedOf(metadata, source) !== undefined) return false
+  return source.settings.deadLetterExchange !== undefined || isStream(source) || roleOf(source.name).isInternal
+}
+
+/** The part of a vhost's or user's storage limit that the messages may take (UNROUTABLE-3). */
+export function unroutablePartOf(limitBytes: number | undefined): number {
+  return (limitBytes ?? Infinity) * STORAGE_LIMIT_PART
+}
+
 export class UnroutableBudget {
   readonly #dependencies: BudgetDependencies
   /** The cluster's queues of dropped messages. A deleted one is removed at the next tick. */
@@ -44,6 +56,8 @@ export class UnroutableBudget {
   readonly #dropping = new Set<QueueUid>()
   /** The bytes that the last tick has left in place. */
   #keptBytes = Number.POSITIVE_INFINITY
+  /** The part of the limit that was unused at the last tick. */
+  #freeBytes = Number.POSITIVE_INFINITY
   #warnedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(dependencies: BudgetDependencies) {
@@ -59,6 +73,15 @@ export class UnroutableBudget {
     for (const event of events) if (event.kind === 'queueDeclared') this.#add(event.queue)
   }
 
+  /** For a dry run: the further bytes that this node can retain from `source` without a drop. 0 only if it retains none. */
+  capacityFor({ vhost, declaredBy }: QueueRecord): number {
+    const { limits } = this.#dependencies
+    const ofVhost = limits.of({ kind: 'vhost', name: vhost })?.lengthBytes
+    const ofUser = declaredBy === undefined ? undefined : limits.of({ kind: 'user', name: declaredBy })?.lengthBytes
+    const freeBytes = Math.min(this.#freeBytes, unroutablePartOf(ofVhost), unroutablePartOf(ofUser))
+    return Math.min(unroutableLimit(this.#dependencies), Math.max(1, Math.floor(freeBytes)))
+  }
+
   tick(): void {
     const { account, spareDiskBytes, stored } = this.#dependencies
     const queues = this.#retained()
@@ -66,6 +89,7 @@ export class UnroutableBudget {
     const resourceBytes = RESOURCE_PART * Math.min(account.node.messageBytesMax, spareDiskBytes() + usedBytes)
     const bytesMax = Math.min(unroutableLimit(this.#dependencies), Math.max(this.#keptBytes, resourceBytes))
     this.#keptBytes = Math.min(usedBytes, bytesMax)
+    this.#freeBytes = bytesMax > 0 ? bytesMax - usedBytes : resourceBytes
     // A node that retains nothing leaves the earlier messages to the operator.
     if (queues.length === 0 || unroutableLimit(this.#dependencies) === 0) return
 
@@ -98,7 +122,7 @@ export class UnroutableBudget {
       if (record === undefined) this.#uids.delete(uid)
       if (record === undefined || bytes === 0) continue
       const source = metadata.queue(record.vhost, retainedFrom(record.name) ?? record.name)
-      if (source !== undefined && keepDroppedOf(metadata, source) !== undefined) continue
+      if (source !== undefined && !hasUnroutableLimit(metadata, source)) continue
       queues.push({ uid, vhost: record.vhost, bytes, isDetached: source === undefined, record })
     }
     return queues
@@ -110,7 +134,7 @@ export class UnroutableBudget {
       const limitBytes = name === undefined ? undefined : this.#dependencies.limits.of({ kind, name })?.lengthBytes
       const shareBytes = fairShare(
         queues.map(({ bytes }) => bytes),
-        (limitBytes ?? Infinity) * STORAGE_LIMIT_PART,
+        unroutablePartOf(limitBytes),
       )
       for (const queue of queues) queue.bytes = Math.min(queue.bytes, shareBytes)
     }

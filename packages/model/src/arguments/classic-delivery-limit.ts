@@ -20,7 +20,11 @@ export function withSafeDeliveryLimit(definition: PolicyDefinition): PolicyDefin
 }
 
 /** Turns the limit of `withSafeDeliveryLimit` into a `delivery-limit` if it applies to this queue. */
-export function resolveDeliveryLimit(declared: FieldTable, definition: PolicyDefinition, isDurable: boolean): PolicyDefinition {
+export function resolveDeliveryLimit(
+  declared: FieldTable,
+  definition: PolicyDefinition,
+  isDurable: boolean,
+): PolicyDefinition {
   const { [SAFE_DELIVERY_LIMIT]: safeLimit, 'delivery-limit': limit = -1 } = definition
   if (typeof safeLimit !== 'number') return definition
 

@@ -1,4 +1,5 @@
 import { fail } from '@warren/kernel'
+import { declareDroppedQueue } from '@warren/model'
 import { expect, test } from 'vitest'
 import { actingUser, NO_QUORUM, OperatorCluster, STREAM, unwrap } from '../../test-support/operator-cluster.ts'
 import { reportEffects } from '../registry/effects-report.ts'
@@ -102,6 +103,35 @@ test.each([
   expect(fates(await effectsOf(cluster, policy({ 'max-length': 7, 'dead-letter-exchange': 'missing' })))).toEqual(
     expected,
   )
+})
+
+/** The queue of dropped messages has 3 messages with 3,000 bytes. */
+function withRetained(rule) {
+  const cluster = withBacklog()
+  cluster.apply(policy({ ...rule, 'dead-letter-exchange': 'missing' }))
+  cluster.apply(declareDroppedQueue(cluster.queue('q')))
+  cluster.statistics.set('amq.dropped.q', { messagesReady: 3, messageBytesReady: 3_000 })
+  return cluster
+}
+
+test.each([
+  [2_000, ['amq.dropped.q lost <=3']],
+  [100_000, []],
+])('the end of retain-dropped on a node that retains %i bytes gives %j', async (bytesMax, expected) => {
+  const cluster = withRetained({ 'retain-dropped': 60_000 })
+  cluster.at('b').app.unroutableLimit = () => bytesMax
+
+  expect(fates(await effectsOf(cluster, policy({ 'dead-letter-exchange': 'missing' })))).toEqual(expected)
+})
+
+test.each([
+  [32_000, ['amq.dropped.q lost <=3']],
+  [1_600_000, []],
+])('a storage limit of %i bytes gives %j for retained messages', async (bytes, expected) => {
+  const value = JSON.stringify({ 'max-length-bytes': bytes })
+  const limit = { kind: 'setParameter', component: 'vhost-limits', vhost: '/', name: 'limits', value }
+
+  expect(fates(await effectsOf(withRetained({}), limit))).toEqual(expected)
 })
 
 test("dead-lettered messages that exceed their target's limit are a loss there", async () => {

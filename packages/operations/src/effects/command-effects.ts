@@ -14,6 +14,7 @@ import { limitEffects } from './limit-effects.ts'
 import { linkEffects } from './link-effects.ts'
 import { changeEffects, type QueueChange } from './queue-changes.ts'
 import { deletionEffects, type QueueDeletion } from './queue-deletions.ts'
+import { endedRetentionEffects } from './retention-effects.ts'
 import { routingEffects } from './routing-effects.ts'
 import { type Trial, tryCommands } from './trial.ts'
 
@@ -46,9 +47,11 @@ export async function catchUpForDryRun({
 export async function effectsOfTrial(context: ActionContext, trial: Trial): Promise<FoundEffects> {
   const { metadata } = context.app
   const { events } = trial
+  const changes = changedQueues(trial)
   const parts = await Promise.all([
     deletionEffects(context, deletedQueues(metadata, events)),
-    changeEffects(context, changedQueues(trial), trial.metadata),
+    changeEffects(context, changes, trial.metadata),
+    endedRetentionEffects(context, changes, trial.metadata),
     routingEffects(context, metadata, trial),
     linkEffects(context, trial),
     limitEffects(context, trial),

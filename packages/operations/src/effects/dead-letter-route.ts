@@ -40,5 +40,5 @@ export function retainedBytesMax({ app }: Place, queue: QueueRecord): number {
   const { keepDropped, deadLetterExchange } = queue.settings
   if (!mayRetainUnroutable(queue)) return 0
   if (keepDropped !== undefined) return keepDropped.bytesMax ?? Number.POSITIVE_INFINITY
-  return deadLetterExchange === undefined ? 0 : app.unroutableLimit()
+  return deadLetterExchange === undefined ? 0 : app.unroutableLimit(queue)
 }

@@ -1,10 +1,11 @@
-/** A limit of a vhost or user removes nothing and closes no connection. Once it is reached, it refuses what is new. */
+/** A limit of a vhost or user removes only retained messages, and closes no connection. Once it is reached, it refuses what is new. */
 import type { VhostName } from '@warren/kernel'
 import { limitIn, type ParameterRecord, USER_LIMITS, VHOST_LIMITS } from '@warren/model'
 import { gatherRows, USAGE_COLUMNS } from '../lists/clients.ts'
 import type { Place } from '../node/node-control.ts'
 import { type FoundEffects, joinedEffects, type NamedObject, type ObjectEffect } from '../registry/effects.ts'
 import { objectText } from '../registry/effects-report.ts'
+import { storageLimitEffects } from './retention-effects.ts'
 import type { Trial } from './trial.ts'
 
 /** The rates are missing: they only slow clients down. */
@@ -37,7 +38,12 @@ export async function limitEffects(place: Place, { events }: Trial): Promise<Fou
     const text = `the whole usage of ${objectText(object)}, because a node did not respond`
     return { objects, unknown: warnings.length === 0 ? [] : [{ object, text }] }
   }
-  return joinedEffects(limits.map(effectsOf))
+  const retained = limits.flatMap((parameter) => {
+    const max = limitIn(parameter.value, 'max-length-bytes') ?? Infinity
+    const oldMax = limitIn(metadata.parameter(parameter)?.value ?? '{}', 'max-length-bytes') ?? Infinity
+    return max < oldMax ? [storageLimitEffects(place, ownerOf(parameter), max)] : []
+  })
+  return joinedEffects([...limits.map(effectsOf), ...(await Promise.all(retained))])
 }
 
 function isLimit({ component }: ParameterRecord): boolean {

@@ -285,8 +285,8 @@ export interface AppControl {
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]
-  /** The size of the unroutable messages that this node may retain without `retain-dropped`; 0 if it drops them. */
-  unroutableLimit(): number
+  /** The size of the further unroutable messages that this node can retain without `retain-dropped`; 0 if it drops all. */
+  unroutableLimit(source: QueueRecord): number
   /** Compares memory and disk space with the current limits now, and blocks or unblocks publishers accordingly. */
   checkResources(): Promise<void>
   readonly jobs: Jobs

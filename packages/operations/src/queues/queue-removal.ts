@@ -53,7 +53,9 @@ async function effectsWithWaiting(context: ActionContext, queue: QueueRecord): P
   if (!found.ok) return found
   const count = waiting.sums.get(queue.uid)?.messages ?? 0
   if (found.value.positions === undefined)
-    return ok(combinedEffects(found.value, { messages: [waitingEffect(queue, count, PURGED)], unknown: waiting.unknown }))
+    return ok(
+      combinedEffects(found.value, { messages: [waitingEffect(queue, count, PURGED)], unknown: waiting.unknown }),
+    )
   const note = `${messagesText(count)} without confirms will still arrive, unless the queue is purged without a confirmation.`
   return count === 0 ? found : ok(combinedEffects(found.value, { notes: [note] }))
 }

@@ -12,7 +12,6 @@ import {
   type QueueError,
   type QueueStatistics,
   type StreamDamageFacts,
-  unroutableLimit,
 } from '@warren/broker'
 import {
   answerPeers,
@@ -380,8 +379,8 @@ export class RunningApp implements AppControl {
     return this.#application.broker.directory.streams.damage()
   }
 
-  unroutableLimit(): number {
-    return unroutableLimit(this.#application.broker.directory.publishing)
+  unroutableLimit(source: QueueRecord): number {
+    return this.#application.broker.directory.unroutable.capacityFor(source)
   }
 
   futureStreams(): readonly FutureStream[] {

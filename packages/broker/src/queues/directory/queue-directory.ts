@@ -13,6 +13,7 @@ import type { LogPosition } from '@warren/recovery'
 import type { Account, StorageQuotas, StoredTotals } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
+import type { UnroutableBudget } from '../../dead-letters/unroutable-budget.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
 import type { ActivityTimes } from '../../queue-operations.ts'
 import type { NodeCounts } from '../../statistics/node-counts.ts'
@@ -70,6 +71,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** How much each vhost and user stores on this node. */
   readonly stored: StoredTotals
   readonly lengthLimits: StorageQuotas
+  readonly unroutable: Pick<UnroutableBudget, 'capacityFor'>
   /** `standby.feeds` is the `StandbySource` of this node's queues. */
   readonly standby: QueueStandby
   readonly #metadata: MetadataAccess
@@ -93,6 +95,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.extensionHook = this.#parts.extensionHook
     this.stored = this.#parts.stored
     this.lengthLimits = this.#parts.lengthLimits
+    this.unroutable = this.#parts.unroutable
     this.standby = this.#parts.standby
   }
 

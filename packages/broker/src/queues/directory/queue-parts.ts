@@ -90,8 +90,8 @@ export class QueueParts {
   readonly unclaimed: UnclaimedMessages
   readonly roles: QueueRoles
   readonly streams: StreamPlugin
+  readonly unroutable: UnroutableBudget
   readonly #waiting: WaitingPublishes
-  readonly #unroutable: UnroutableBudget
   readonly #directory: Directory
   readonly #account: Account
   readonly #commits: CommitService | undefined
@@ -145,7 +145,7 @@ export class QueueParts {
     this.groupHolders = new GroupHolders(this.claims.holders, shared)
     this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
     this.standby = new QueueStandby(shared)
-    this.#unroutable = this.#createBudget(shared, limits)
+    this.unroutable = this.#createBudget(shared, limits)
 
     this.local = new LocalQueues({
       ...shared,
@@ -242,7 +242,7 @@ export class QueueParts {
     this.#messageLog.damage.reportAll()
     this.streams.reconcile()
     this.#waiting.open()
-    this.#unroutable.reconcile()
+    this.unroutable.reconcile()
 
     this.#unsubscribe.push(
       this.#metadata.onEvents(
@@ -253,7 +253,7 @@ export class QueueParts {
           this.mirrors.onEvents(events)
           this.streams.onEvents(events)
           this.stored.onEvents(events)
-          this.#unroutable.onEvents(events)
+          this.unroutable.onEvents(events)
           this.links.metadataAdvanced()
         },
         () => {
@@ -268,7 +268,7 @@ export class QueueParts {
         this.streams.reconcile()
         this.roles.reconcile()
         this.stored.reconcile()
-        this.#unroutable.reconcile()
+        this.unroutable.reconcile()
       }),
     )
 
@@ -381,7 +381,7 @@ export class QueueParts {
       this.local.setbacks.check(this.#clock.wallMs(), this.#clock.nowMs())
       this.streams.tick(this.#stalledMs)
       this.stored.tick()
-      this.#unroutable.tick()
+      this.unroutable.tick()
       this.dispatcher.forgetQueues()
       this.groupHolders.tick(this.#directory.generation)
       this.#transactions?.tick()
