@@ -82,6 +82,7 @@ test('compaction does not bring back a replaced message that another queue still
   await cluster.boot('a', disk)
   await cluster.pass(1_000)
 
-  expect(await deliveredOnA(cluster, uid)).toEqual(['before', 'confirmed', 'after'])
+  // Node a has forwarded `unconfirmed` to the new leader, which has given it a new index.
+  expect(await deliveredOnA(cluster, uid)).toEqual(['before', 'confirmed', 'unconfirmed', 'after'])
   expect(await cluster.texts(cluster.handle('a', other.record.uid), 1)).toEqual(['unconfirmed'])
 })

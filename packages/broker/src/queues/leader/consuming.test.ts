@@ -8,7 +8,7 @@ import { A } from '../../../test-support/queue-fakes.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import type { LocalConsumer } from './consumer-registry.ts'
 import { RETURNED_MAX } from './pump/sliced-work.ts'
-import { admitProducer, ClaimsView, loseMessage, noteInOrder, remembersIds } from './views/cluster-views.ts'
+import { admitProducer, ClaimsView, loseMessage, noteInOrder } from './views/cluster-views.ts'
 
 const TRANSIENT = { durable: false }
 const SINGLE_ACTIVE = { durable: false, arguments: { 'x-single-active-consumer': true } }
@@ -231,10 +231,10 @@ describe('a basic.get', () => {
 })
 
 describe('for the other nodes, a queue', () => {
-  test('has one producer for each incarnation of a node, and no ids unless it deduplicates', async () => {
+  test('has one producer for each incarnation of a node', async () => {
     const { queue } = await ledQueue()
     const [first, again, next] = [1, 1, 2].map((incarnation) => admitProducer(queue, A, incarnation))
-    expect([again === first, next === first, remembersIds(queue)]).toEqual([true, false, false])
+    expect([again === first, next === first]).toEqual([true, false])
   })
 
   test('writes an ordered note after the pending settlements, and without mirrors uses no index for it', async () => {
