@@ -24,6 +24,8 @@ export interface ConfirmParts {
   partFailed(seqNo: number, failure: PartFailure): void
   /** Defined if the client may ask later for the outcome of its publishes that `mayWait`. See `deferPart`. */
   readonly deferred?: DeferredParts | undefined
+  /** Whether the client has asked for no outcome of this unsettled publish, as `MessageRef.mayWait`. */
+  mayWait?(seqNo: number): boolean
 }
 
 /** Fails one part of a publish. Without a tracker no client is told, so the message is recorded as dropped. */
@@ -38,14 +40,14 @@ export function failPart(
 }
 
 /**
- * Settles a part that begins to wait for a node, so that it delays no later confirm. The part fails, unless the tracker
- * takes late outcomes. The caller must then report the outcome once to the returned tracker.
+ * Settles a part that begins to wait for a node, so that it delays no later confirm. The part fails only if its client
+ * expects the outcome now. The caller must pass the real outcome once to the returned tracker, or record a drop without one.
  */
 export function deferPart(tracker: ConfirmParts | undefined, seqNo: number): DeferredParts | undefined {
   const deferred = tracker?.deferred
   deferred?.expect(seqNo, 1)
-  if (deferred === undefined) tracker?.partFailed(seqNo, { cause: 'leaderUnreachable' })
-  else tracker?.partDone(seqNo)
+  if (deferred !== undefined || tracker?.mayWait?.(seqNo) === true) tracker?.partDone(seqNo)
+  else tracker?.partFailed(seqNo, { cause: 'leaderUnreachable' })
   return deferred
 }
 
@@ -73,6 +75,10 @@ export class DeferredParts implements ConfirmParts {
   /** A part can be deferred again. */
   get deferred(): DeferredParts {
     return this
+  }
+
+  mayWait(): boolean {
+    return true
   }
 
   get isSettled(): boolean {
@@ -154,6 +160,10 @@ export class SplitPublish implements ConfirmParts {
 
   get deferred(): DeferredParts | undefined {
     return this.#tracker.deferred
+  }
+
+  mayWait(): boolean {
+    return this.#tracker.mayWait?.(this.#seqNo) === true
   }
 
   expect(piece: number, parts: number): void {

@@ -21,6 +21,10 @@ export class AnnouncedPublish implements ConfirmParts {
     return this.#tracker.deferred
   }
 
+  mayWait(seqNo: number): boolean {
+    return this.#tracker.mayWait?.(seqNo) === true
+  }
+
   expect(seqNo: number, parts: number): void {
     this.#tracker.expect(seqNo, 1)
     this.#left = Math.max(parts, 1)

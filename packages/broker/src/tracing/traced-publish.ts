@@ -71,6 +71,10 @@ export class TracedPublish implements ConfirmParts {
     return this.#tracker?.deferred
   }
 
+  mayWait(seqNo: number): boolean {
+    return this.#tracker?.mayWait?.(seqNo) === true
+  }
+
   expect(seqNo: number, parts: number): void {
     this.#parts = parts
     this.#tracker?.expect(seqNo, parts)

@@ -21,6 +21,7 @@ const SLOTS_INITIAL = 16
 const SPAN_MAX = 500_000
 const FAILED = 1
 const ANNOUNCED = 2
+const MAY_WAIT = 4
 
 /** The protocol's side of publisher confirms. It is called at the end of a turn, and when the channel closes. */
 export interface ConfirmSink {
@@ -37,6 +38,8 @@ export interface ConfirmSink {
 
 export class ConfirmTracker implements ConfirmParts, TurnMember {
   isFlushScheduled = false
+  /** The latest publish whose outcome the client ignores. Set it before `expect`. */
+  ignoredSeqNo = 0
   readonly #turn: Turn
   readonly #sink: ConfirmSink
   readonly #publisher: Pick<ChannelHost, 'waitAtGate' | 'record'>
@@ -110,12 +113,16 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#next += 1
     const slot = seqNo & (this.#parts.length - 1)
     this.#parts[slot] = parts
-    this.#flags[slot] = 0
+    this.#flags[slot] = seqNo === this.ignoredSeqNo ? MAY_WAIT : 0
     if (parts === 0) this.#settled(seqNo)
     if (this.#next - this.#oldest < SPAN_MAX || this.#gate !== undefined) return
     this.#gate = new FlowGate()
     this.#gate.shut()
     this.#publisher.waitAtGate(this.#gate)
+  }
+
+  mayWait(seqNo: number): boolean {
+    return this.#has(seqNo, MAY_WAIT)
   }
 
   /** Records the limit to report if this publish fails. */
@@ -157,7 +164,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     )
 
     const slot = seqNo & (this.#parts.length - 1)
-    this.#flags[slot] = FAILED
+    this.#flags[slot] = FAILED | (this.mayWait(seqNo) ? MAY_WAIT : 0)
     this.partDone(seqNo)
   }
 
@@ -205,6 +212,10 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     this.#sink.rejected(seqNo, named ?? (isOverLimit ? exceeded.limit : undefined))
   }
 
+  #has(seqNo: number, flag: number): boolean {
+    return ((this.#flags[seqNo & (this.#parts.length - 1)] as number) & flag) !== 0 // Within bounds by the mask.
+  }
+
   #openGate(): void {
     const gate = this.#gate
     this.#gate = undefined
@@ -213,7 +224,7 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
 
   #settled(seqNo: number): void {
     if (!this.isFlushScheduled) this.#turn.trackerDirty(this)
-    const isFailed = this.#flags[seqNo & (this.#parts.length - 1)] === FAILED
+    const isFailed = this.#has(seqNo, FAILED)
     if (isFailed) this.#failed.push(seqNo)
     if (seqNo === this.#oldest) this.#advance()
     else if (!isFailed) this.#early.push(seqNo)
@@ -223,10 +234,9 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     const mask = this.#parts.length - 1
     let oldest = this.#oldest
     while (oldest < this.#next && this.#parts[oldest & mask] === 0) {
-      const flags = this.#flags[oldest & mask]
-      if (flags === ANNOUNCED) {
+      if (this.#has(oldest, ANNOUNCED)) {
         this.#earlyAnnounced -= 1
-      } else if (flags !== FAILED) {
+      } else if (!this.#has(oldest, FAILED)) {
         this.#inOrderCount += 1
         this.#inOrderLast = oldest
       }

@@ -397,6 +397,7 @@ export class ChannelPublisher implements Publisher {
     if (host.isForwarder === true && this.#confirms !== undefined) message.persist()
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
     this.#mayHaveWaiting ||= message.mayWait
+    if (message.mayWait && this.#confirms !== undefined) this.#confirms.ignoredSeqNo = this.#lastSeqNo
 
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
     const isReturned = isMandatory && (this.#lateReturns.reachesNone(targets, message) || isHistoryOnly(targets))

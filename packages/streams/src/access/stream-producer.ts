@@ -56,7 +56,7 @@ interface SentBatch extends OutgoingBatch {
   readonly done: StreamDone<void> | undefined
   readonly mayWait: boolean
   /** The entries whose failure no tracker would report. */
-  readonly unconfirmedEntries: number
+  unconfirmedEntries: number
 }
 
 interface Claim {
@@ -475,15 +475,18 @@ export class StreamProducer {
 
   /** PRODUCER-6. The outcome of a batch that stays is still open. */
   #failOrDeferConfirms(failure: PartFailure): void {
-    const staying = new Set(this.#unanswered.map(({ message }) => message.sequence))
+    const staying = new Map(this.#unanswered.map((batch) => [batch.message.sequence, batch]))
     const open: (readonly [sequence: number, tracker: ConfirmParts])[] = []
     this.#confirms.takeAll((sequence, tracker, seqNo) => {
-      if (!staying.has(sequence)) {
+      const batch = staying.get(sequence)
+      if (batch === undefined) {
         tracker.partFailed(seqNo, failure)
         return
       }
+      const isIgnored = tracker.mayWait?.(seqNo) === true
       const deferred = deferPart(tracker, seqNo)
       if (deferred !== undefined) open.push([sequence, deferred])
+      else if (isIgnored) batch.unconfirmedEntries += 1
     })
     for (const [sequence, tracker] of open) this.#confirms.add(sequence, tracker, 0)
   }

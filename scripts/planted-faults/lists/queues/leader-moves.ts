@@ -20,6 +20,9 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', `${QUEUES}/remote/remote-queue.ts`, `${QUEUES}/directory/queue-maintenance.test.ts`, {
     'publishes-ahead-of-the-new-leader': [' || mayHaveJustMoved(record)', ''],
   }),
+  ...faultsIn('moves', `${QUEUES}/remote/resend/resend-buffer.ts`, `${QUEUES}/remote/resend/resend-buffer.test.ts`, {
+    'drops-a-forwarded-message-in-an-outage': [' && !mayWait', '', 'RESEND-8'],
+  }),
   ...faultsIn('moves', `${QUEUES}/directory/await-replication.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'stops-before-the-replication': ['unreplicated.length > 0', 'false'],
   }),

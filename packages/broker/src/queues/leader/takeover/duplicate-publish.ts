@@ -23,6 +23,14 @@ export class DuplicatePublish implements ConfirmParts {
     messageLog.endMessage()
   }
 
+  get deferred(): ConfirmParts['deferred'] {
+    return this.#tracker.deferred
+  }
+
+  mayWait(seqNo: number): boolean {
+    return this.#tracker.mayWait?.(seqNo) === true
+  }
+
   expect(): void {}
 
   partDone(seqNo: number): void {

@@ -8,7 +8,7 @@
  * REPLAY-1 The copies are the first publishes of a session, so none is overtaken.
  * REPLAY-2 The receiver skips the numbers that it has had. After a restart it takes them from its log (`ReplayReceiver`).
  * REPLAY-3 A node that is starting, or was declared unreachable, parks these publishes until its queues are up.
- * REPLAY-4 If a client may ask for the outcome later (`deferPart`), the copy stays until it is answered. The receiver
+ * REPLAY-4 If the publish has a tracker (see `deferPart`), the copy stays until it is answered. The receiver
  * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
  *
  * The lane's limits and `HELD_BYTES_MAX` bound the copies. They wait as in WAITING-3.
@@ -91,16 +91,13 @@ export class ReplaySender implements ConfirmParts {
     seqNo: number,
   ): void {
     const { lane, metadata, track } = this.#options
-    const isDeferrable = tracker?.deferred !== undefined
-    let sequence = 0
-    if (isDeferrable) sequence = track(this, this.#copies.next)
-    else if (tracker !== undefined) sequence = track(tracker, seqNo)
+    const sequence = tracker === undefined ? 0 : track(this, this.#copies.next)
 
     if (this.#copies.isEmpty) this.#peerIncarnation = metadata.current.member(lane.peer)?.incarnation ?? 0
     if (!this.#isNumbering) this.#writeNumbering()
     writePublish(lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, count, message)
 
-    this.#copiedBytes += this.#copies.add(message, 0, isDeferrable ? tracker : undefined, seqNo, this.#time.nowMs)
+    this.#copiedBytes += this.#copies.add(message, 0, tracker, seqNo, this.#time.nowMs)
     this.#targets.push(count)
     for (let i = 0; i < count; i += 1) this.#targets.push(targets[i] as QueueUid) // i < count.
   }

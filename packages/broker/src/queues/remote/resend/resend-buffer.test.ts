@@ -454,6 +454,31 @@ describe('forwarded messages', () => {
     expect([take(), isEmpty()]).toEqual([isConfirmed ? ['ack 1', 'ack 2'] : [], true])
   })
 
+  test.each([
+    ['is down', { state: 'down' }],
+    ['has no mirrors, and no lane to its new leader', { mirrors: [] }],
+  ])('wait without a confirm, and are nacked with one, if their durable queue %s (RESEND-8)', (_, outage) => {
+    const { buffer, all, tracker, time, update, setLane, sent, take, isEmpty } = open({ durable: true, ...outage })
+    const record = vi.spyOn(all.refusals, 'record')
+    const forward = (origin, tracker) => buffer.handOn(2, { flags: PRODUCE_HAD, origin, epoch: 2, tracker, seqNo: 2 })
+    setLane(false)
+
+    const supplyPagedOut = forward(1, undefined)
+    forward(2, tracker)(messageOf('m2'))
+    forward(3, undefined)(messageOf('m3'))
+    update({})
+    supplyPagedOut(messageOf('m1'))
+    time.advance(10 * LEADERLESS_MS_MAX)
+    expect(take()).toEqual(['nack 2'])
+    expect(record).not.toHaveBeenCalled()
+
+    update({ state: 'running' })
+    setLane(true)
+    expect(sent()).toEqual(['m1', 'm3'])
+    buffer.settle(3, 1, 3)
+    expect(isEmpty()).toBe(true)
+  })
+
   test('do not return to the queue that forwards them', () => {
     const { buffer, tracker, lead, stepDown, sent, take } = open()
     lead()

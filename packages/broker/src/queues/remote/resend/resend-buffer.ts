@@ -214,17 +214,18 @@ export class ResendBuffer implements GateWaiter {
 
   /**
    * Reserves the place of a forwarded message of about `bytes`. Call the returned function with the message once it is in
-   * memory, or with undefined if it is unreadable.
+   * memory, or with undefined if it is unreadable. Call `update` after the last one, which begins the wait of RESEND-8.
    */
   handOn(bytes: number, { flags, origin, epoch, tracker, seqNo }: ForwardedPublish): (message?: MessageRef) => void {
     if (this.#isSuspended) this.retarget()
-    if (!this.takesPublishes) {
+    const mayWait = tracker === undefined || tracker.mayWait?.(seqNo) === true
+    if (!this.takesPublishes && !mayWait) {
       this.#refuse(tracker, seqNo)
       return () => {}
     }
     const unconfirmed = this.#unconfirmed
     const sequence = unconfirmed.next
-    const allFlags = flags | (tracker === undefined ? MAY_WAIT : PRODUCE_CONFIRMED)
+    const allFlags = flags | (mayWait ? MAY_WAIT : PRODUCE_CONFIRMED)
     const { nowMs } = this.#resendBuffers.time
     this.#resendBuffers.reserve(this.#vhostPart, unconfirmed.addPagedOut(bytes, allFlags, tracker, seqNo, nowMs))
     unconfirmed.setOrigin(origin, epoch)
