@@ -319,7 +319,10 @@ describe('stop', () => {
     const before = listeners()
     for (const [name, part] of Object.entries(steps)) {
       const method = { commits: 'stop', turn: 'run', messageLog: 'flush' }[name] ?? 'close'
-      vi.spyOn(part, method).mockImplementation(() => effects.push(name))
+      vi.spyOn(part, method).mockImplementation((done) => {
+        effects.push(name)
+        if (part === directory) done()
+      })
     }
     expect(run()).toEqual(['extension: closing all', 'extension: stopped', ...Object.keys(steps)])
     expect(listeners()).toEqual(before.map((count) => count - 2))

@@ -492,7 +492,10 @@ export class Broker {
     for (const unsubscribe of this.#subscriptions) unsubscribe()
     this.#context.streamConsumers.close()
     this.streamGroups.close()
-    this.directory.close()
+    this.directory.close(() => this.#saveWaiting(done))
+  }
+
+  #saveWaiting(done: () => void): void {
     this.#messageLog.flush()
     this.directory.dispatcher.waiting.save(() => {
       this.#refusalLog.stop()

@@ -37,6 +37,11 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', OUTAGES, {
     'reports-an-unsynced-publish': ['sequence <= messageLog.durableSequence', 'true', 'REPLAY-5'],
   }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/peer-connection.ts', OUTAGES, {
+    'closes-before-its-last-report-arrives': ['this.#replayReceiver.isNumbering', 'false', 'REPLAY-7'],
+    'handles-a-publish-after-its-last-report': ['!this.#isAwaitedAtStop(kind, buffer, start)', 'false', 'REPLAY-7'],
+    'stops-without-asking-for-its-publishes': ['this.#replaySender.hasCopies', 'false', 'REPLAY-7'],
+  }),
   ...faultsIn(
     'stalls',
     'packages/broker/src/queues/remote/peers/replay-receiver.ts',

@@ -137,6 +137,93 @@ test.each([
   expect(drops).toEqual([])
 })
 
+describe('an orderly stop repeats and loses no publish, although the holding node restarts (REPLAY-7)', () => {
+  /** Node c has the unreported publish 1. Its lanes close with their listener, as `GrpcDataLanes` do. */
+  async function withUnreportedPublish() {
+    const opened = await open()
+    const { cluster, send, start, contents, drops } = opened
+    const { lanes } = cluster.node('c')
+    cluster.node('c').broker.refusals.watch(({ cause, outcome }) => {
+      if (outcome === 'drop') drops.push(cause)
+    })
+    let { listener } = lanes
+    Object.defineProperty(lanes, 'listener', {
+      get: () => listener,
+      set(next) {
+        if (next === undefined) for (const peer of PEERS.c) cluster.network.break('c', peer)
+        listener = next
+      },
+    })
+    await send('1')
+    const expectAfterStarts = async (bodies: readonly string[]) => {
+      await start('a')
+      await start('c')
+      expect(await contents()).toEqual(bodies)
+      expect(drops).toEqual([])
+    }
+    const beginStop = async (node: string) => {
+      const done = vi.fn()
+      const { broker } = cluster.node(node)
+      broker.destroyConnections() // The stop would wait for the test's clients.
+      broker.stop(done)
+      vi.spyOn(broker, 'stop').mockImplementation((stopped) => stopped()) // `stop` then takes the remaining steps.
+      await cluster.pass(100)
+      return done
+    }
+    return { ...opened, lanes, beginStop, expectAfterStarts }
+  }
+
+  test('if the lanes close at once', async () => {
+    const { stop, expectAfterStarts } = await withUnreportedPublish()
+
+    await stop('c')
+    await stop('a')
+
+    await expectAfterStarts(['1'])
+  })
+
+  test('if the last report is slow, and another publish crosses it', async () => {
+    const { cluster, lanes, send, stop, beginStop, expectAfterStarts } = await withUnreportedPublish()
+    lanes.hold('a')
+    const done = await beginStop('c')
+    await send('2')
+    expect(done).not.toHaveBeenCalled()
+
+    lanes.release('a')
+    await cluster.pass(100)
+    expect(done).toHaveBeenCalledOnce()
+    await stop('c')
+    await stop('a')
+
+    await expectAfterStarts(['1', '2'])
+  })
+
+  test('if the holding node stops while the last report is on its way', async () => {
+    const { cluster, lanes, send, stop, beginStop, expectAfterStarts } = await withUnreportedPublish()
+    lanes.hold('a')
+    await beginStop('c')
+    await send('2')
+    await beginStop('a')
+
+    lanes.release('a')
+    await cluster.pass(5000)
+    await stop('c')
+    await stop('a')
+
+    await expectAfterStarts(['1', '2'])
+  })
+
+  test('and waits only five seconds for a stalled peer', async () => {
+    const { cluster, lanes, beginStop } = await withUnreportedPublish()
+    lanes.hold('a')
+    const done = await beginStop('c')
+
+    await cluster.pass(5000)
+
+    expect(done).toHaveBeenCalledOnce()
+  })
+})
+
 test('a mirrored queue whose leader stays out of reach gets the publishes that were on their way (RESEND-8)', async () => {
   const { cluster, send, stop, start, contents, drops } = await open({ mirrors: ['a'] })
   await stop('a')

@@ -398,9 +398,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     this.awaitLanes(nodes, nodes.length === 0 ? done : () => this.timers.soon(done))
   }
 
-  /** The application stops. Closes the peer sessions and stops listening. Queues stay as they are in the log. */
-  close(): void {
-    this.#parts.close()
+  /** The application stops. Queues stay as they are in the log. Calls `done` when the peer sessions are closed. */
+  close(done?: () => void): void {
+    this.#parts.close(done)
   }
 
   changed(): void {

@@ -276,7 +276,7 @@ export class QueueParts {
     this.links.open(others)
   }
 
-  close(): void {
+  close(done?: () => void): void {
     this.#isOpen = false
     this.#isStopped = true
     this.roles.stop()
@@ -291,7 +291,7 @@ export class QueueParts {
     this.#waiting.pause()
     this.resendBuffers.close()
     this.streams.close()
-    this.links.close()
+    this.links.close(done)
   }
 
   /** After a broadcast, every MQTT session has recovered messages. */

@@ -208,6 +208,7 @@ export class PeerLane {
     if (from === 0) this.#readParked(false) // The peer is stopping as planned, so its last records are not dropped.
     if (from !== this.#peerSession) this.#meet(from)
     if (from === 0 || to !== this.#session) return
+    if (this.#state === 'down') return // The listener has left when the former session closed.
     if (!this.isOpen) {
       if (!this.#isOfOurHistory(batch)) return
       this.#open()

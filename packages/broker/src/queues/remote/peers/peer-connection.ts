@@ -1,7 +1,7 @@
 /** Both directions of queue traffic with one peer (`PeerClient` and `PeerServer`), and the lane that they share. */
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
-import { readU64 } from '@warren/codec'
+import { readU32, readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, MessageRef, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
@@ -16,6 +16,7 @@ import {
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
   KIND_RECEIVED,
+  KIND_REPLY,
   KIND_STREAM,
 } from '../../records/wire/peer-codec.ts'
 import { PeerLane, type PeerLaneListener } from '../../records/wire/peer-lane.ts'
@@ -31,6 +32,9 @@ import { type ReceiverOptions, ReplayReceiver } from './replay-receiver.ts'
 import { PeerServer, type ServedQueues } from './server/peer-server.ts'
 import { type LedQueues, ProducedQueues } from './server/produced-queues.ts'
 import type { SlabPool } from './unconfirmed-publishes.ts'
+
+/** REPLAY-7. A peer that does not answer in this time is stalled, and must not delay the stop further. */
+const LEAVE_MS_MAX = 5_000
 
 export interface PeerConnectionOptions {
   readonly refusals: Refusals
@@ -110,6 +114,8 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   readonly #replayReceiver: ReplayReceiver
   #server: PeerServer | undefined = undefined
   #produced: ProducedQueues | undefined = undefined
+  /** The id of the request that follows the last report, once this node is stopping (REPLAY-7). */
+  #lastRequestId: number | undefined = undefined
 
   constructor(options: PeerConnectionOptions) {
     this.#options = options
@@ -212,6 +218,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.lane.reset(`received a malformed record of kind ${kind}`)
       return true
     }
+    if (this.#lastRequestId !== undefined && !this.#isAwaitedAtStop(kind, buffer, start)) return true
     const { mirrors, standby } = this.#options
     const { peer } = this.lane
     if (isMirrorKind(kind)) {
@@ -241,6 +248,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   }
 
   writable(): void {
+    if (this.#lastRequestId !== undefined) return
     this.#options.mirrors.writable(this.lane.peer)
     this.#options.standby.writable(this.lane.peer)
     this.client.writable()
@@ -271,13 +279,43 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#replayReceiver.flush()
   }
 
-  /** No further session follows. */
-  leave(): void {
-    const wasOpen = this.lane.isOpen
+  /** No further session follows. `isAnswering`: the peer can be assumed to have handled this node's records. */
+  leave(isAnswering: boolean = this.lane.isOpen): void {
     this.#replayReceiver.report(true)
-    if (wasOpen) this.lane.flush()
+    if (this.lane.isOpen) this.lane.flush()
     this.lane.leave()
-    this.#replaySender.drop(wasOpen)
+    this.#replaySender.drop(isAnswering)
+  }
+
+  /**
+   * REPLAY-7. As `leave`, once the peer has the last report and this node's publishes. The queues must be stopped.
+   * Calls `done` once, and during the call if neither node can have a copy.
+   */
+  leaveInOrder(done: () => void): void {
+    if (!this.lane.isOpen || !(this.#replayReceiver.isNumbering || this.#replaySender.hasCopies)) {
+      this.leave()
+      done()
+      return
+    }
+
+    let hasLeft = false
+    const leave = (isAnswering: boolean): void => {
+      if (hasLeft) return
+      hasLeft = true
+      deadline.cancel()
+      this.leave(isAnswering)
+      done()
+    }
+    const deadline = this.#options.timers.after(LEAVE_MS_MAX, () => leave(false))
+    this.#replayReceiver.report(true)
+    this.#lastRequestId = this.client.barrier(() => leave(this.lane.isOpen))
+    this.lane.flush()
+    this.lane.resume() // The answer must not wait behind parked records.
+  }
+
+  /** All other records are ignored, as if the session had ended with the last report. */
+  #isAwaitedAtStop(kind: number, buffer: Buffer, start: number): boolean {
+    return kind === KIND_RECEIVED || (kind === KIND_REPLY && readU32(buffer, start) === this.#lastRequestId)
   }
 
   flush(): void {

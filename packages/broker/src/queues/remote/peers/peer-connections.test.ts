@@ -180,7 +180,8 @@ test('a change of the lineage resets the session once (PEERLANE-5)', () => {
 
 test.each(['close', 'forget'])('%s ends the session and drops its connection', (method) => {
   const { links, take } = connected()
-  links[method](B)
+  if (method === 'close') links.close()
+  else links.forget(B)
 
   expect(take()).toContain('mirrors closed')
   expect([...links.all()]).toEqual([])

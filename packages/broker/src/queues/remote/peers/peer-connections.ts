@@ -13,6 +13,7 @@ export class PeerConnections implements DataLaneListener {
   readonly #peers = new Map<NodeId, PeerConnection>()
   /** The lineage at the last `metadataAdvanced`. */
   #lineage: Lineage
+  #isClosing = false
 
   constructor(options: PeerConnectionsOptions) {
     this.#options = options
@@ -64,7 +65,8 @@ export class PeerConnections implements DataLaneListener {
   }
 
   onUp(peer: NodeId): void {
-    this.get(peer).lane.up()
+    if (this.#isClosing) this.onDown(peer)
+    else this.get(peer).lane.up()
   }
 
   onDown(peer: NodeId): void {
@@ -100,10 +102,25 @@ export class PeerConnections implements DataLaneListener {
     this.#peers.delete(peer)
   }
 
-  /** Closes the sessions with all peers, and stops listening to the lanes. */
-  close(): void {
-    if (this.#lanes.listener === this) this.#lanes.listener = undefined
-    for (const peer of this.#peers.values()) peer.leave()
-    this.#peers.clear()
+  /**
+   * Closes the sessions with all peers, and only then stops listening, because that closes the lanes (REPLAY-7). Without
+   * `done`, no peer is awaited.
+   */
+  close(done?: () => void): void {
+    this.#isClosing = true
+    const peers = [...this.#peers.values()]
+    let awaitedCount = done === undefined ? 1 : peers.length + 1
+    const left = (): void => {
+      awaitedCount -= 1
+      if (awaitedCount > 0) return
+      if (this.#lanes.listener === this) this.#lanes.listener = undefined
+      this.#peers.clear()
+      done?.()
+    }
+    for (const peer of peers) {
+      if (done === undefined) peer.leave()
+      else peer.leaveInOrder(left)
+    }
+    left()
   }
 }

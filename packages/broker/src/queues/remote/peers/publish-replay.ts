@@ -82,6 +82,10 @@ export class ReplaySender implements ConfirmParts {
     this.#copies = new UnconfirmedPublishes(slabs)
   }
 
+  get hasCopies(): boolean {
+    return !this.#copies.isEmpty
+  }
+
   /** Hot. As `writePublish`. The session must be open. */
   publish(
     targets: readonly QueueUid[],
@@ -185,7 +189,7 @@ export class ReplaySender implements ConfirmParts {
     this.#wait.count(isAwaited ? 'absent' : outageOfMember(metadata.current.member(lane.peer)), TICK_MS)
   }
 
-  /** The session must be closed. `wasOpen`: the caller has just closed it. */
+  /** The session must be closed. `wasOpen`: the caller has just closed it while it worked. */
   drop(wasOpen: boolean): void {
     this.#hasEndedInOrder = wasOpen && this.#unreportedTicks <= REPORT_TICKS_MAX
     this.#wait?.end('stopped')

@@ -5,6 +5,9 @@
  * number is reported only when that note is synced. So after a restart, each logged publish is either covered by the note
  * or sent again, and both only if a crash has separated the note from its publishes.
  * REPLAY-6 A transient publish needs no note, so a restarted node cannot know whether it has had one, and skips it.
+ * REPLAY-7 A node that stops in order reports every publish that it has handled, and handles none after that. It closes
+ * the lane, which discards the batches in transit, only when the peer has answered a barrier behind that report, or
+ * after `LEAVE_MS_MAX`. A copy that the peer saves at its own stop loses its number, and would be stored again.
  */
 import { readU16, readU32, readU64, writeU64 } from '@warren/codec'
 import { Fifo, HEAD_PERSISTENT, headFlags } from '@warren/kernel'
@@ -37,6 +40,8 @@ interface UnsyncedNote {
 
 export class ReplayReceiver implements TurnMember {
   isFlushScheduled = false
+  /** The peer has begun to number its publishes in this session. */
+  isNumbering = false
   readonly #options: ReceiverOptions
   /** The incarnation of the peer to which the numbers belong. */
   #peerIncarnation: number | undefined = undefined
@@ -112,6 +117,7 @@ export class ReplayReceiver implements TurnMember {
     const hasRestarted = readU32(buffer, start + 4) !== this.#options.incarnation
     const firstUnsent = readU64(buffer, start + 16)
     this.flush()
+    this.isNumbering = true
     this.#next = readU64(buffer, start + 8)
     this.#reported = this.#next - 1
     this.#checkedNext = this.#next
@@ -174,6 +180,7 @@ export class ReplayReceiver implements TurnMember {
   /** The next session may be with another incarnation, to which a report would not apply. */
   closed(): void {
     this.flush()
+    this.isNumbering = false
     this.#reported = Number.POSITIVE_INFINITY
   }
 

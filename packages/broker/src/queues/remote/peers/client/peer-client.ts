@@ -388,15 +388,18 @@ export class PeerClient implements ConsumerPeer {
 
   /**
    * Calls `done` when the peer has handled all earlier records, or when the request has failed. It is the cancel of an
-   * unknown consumer, which the leader answers at once.
+   * unknown consumer, which the leader answers at once. Returns the id of the request, if one was sent.
    */
-  barrier(done: () => void): void {
+  barrier(done: () => void): number | undefined {
     if (!this.#lane.isOpen) {
       done()
-      return
+      return undefined
     }
-    this.#beginCancel(new AnsweredRequest(done, done), NO_QUEUE).u32(NO_CONSUMER)
+    const body = this.#beginCancel(new AnsweredRequest(done, done), NO_QUEUE)
+    const id = readU32(body.buffer, 0)
+    body.u32(NO_CONSUMER)
     this.#send(KIND_CANCEL)
+    return id
   }
 
   /** Asks the peer which messages its clients hold of a queue that this node leads in `epoch`. The lane must be open. */
