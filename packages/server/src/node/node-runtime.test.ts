@@ -60,6 +60,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
       },
     },
     subdirectory: { value: (name: string) => real.subdirectory(name) },
+    listDirectories: { value: () => real.listDirectories() },
     readFile: { value: (name: string) => real.readFile(name) },
   }) as Disk
   const identity = (await readIdentity(real, NAME)) ?? newIdentity(NAME, 'disc', contacts) // As run-node.ts has it.

@@ -353,7 +353,8 @@ test.each([0, 1])(
       }
     }
     // The older queues are down on the other side, which lacks their first standby replica.
-    await scenario.publishToAll(west[0], bodies('later', 3))
+    const holder = west.find(({ id, metadata }) => metadata.queue('/', 'classic').leader === id)
+    await scenario.publishToAll(holder, bodies('later', 3))
     const { lineage } = west[winner].metadata
 
     cluster.network.healAll()
