@@ -208,7 +208,7 @@ test.each([
 
 describe('a topic subscription', () => {
   test('stores only what its selector and no-local accept, also while it has no consumer', async () => {
-    const { cluster, open, client, producer, lengths } = await start()
+    const { cluster, open, client, producer, queues, lengths } = await start()
     const options = { selector: 'n > 1', noLocal: true }
     const temporary = client.receive(topic(options))
     client.detach(client.receive(topic({ ...options, ...DURABLE }), 'sub'), false)
@@ -221,7 +221,9 @@ describe('a topic subscription', () => {
     client.disconnect()
     const again = await open('b', 'app')
     await again.publish('news', [5])
-    expect(lengths().reduce((sum, length) => sum + length)).toBe(1)
+    // The subscription has 4. No queue accepted 3 when it was due, so it is retained.
+    expect(queues()).toContain('amq.dropped.amq.delayed.warren.scheduled')
+    expect(lengths().filter((length) => length > 0)).toEqual([1, 1])
     expect(await again.got(again.receive(topic({ ...options, ...DURABLE }), 'sub'))).toEqual([4])
   })
 
