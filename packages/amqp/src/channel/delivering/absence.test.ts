@@ -20,9 +20,14 @@ async function clientOf(cluster: BrokerCluster, node: NodeId): Promise<TestClien
   return client
 }
 
-async function withQueue(leader: NodeId, mirrors: readonly NodeId[] = [], table = {}): Promise<BrokerCluster> {
+async function withQueue(
+  leader: NodeId,
+  mirrors: readonly NodeId[] = [],
+  table = {},
+  flags = FLAGS,
+): Promise<BrokerCluster> {
   const cluster = await BrokerCluster.open([a, b, c])
-  const queue = { vhost: '/', name: 'q', ...FLAGS, serverNamed: false, arguments: plainToTable(table) }
+  const queue = { vhost: '/', name: 'q', ...flags, serverNamed: false, arguments: plainToTable(table) }
   await cluster.commit({ kind: 'declareQueue', ...queue, leader, mirrors } as never)
   return cluster
 }
@@ -63,8 +68,8 @@ test("a client with an unacknowledged delivery of another node's queue is closed
   expect(cluster.node(a).broker.connectionCount).toBe(0)
 })
 
-test('for clients of other nodes, a transient queue of an unreachable node does not exist', async () => {
-  const cluster = await withQueue(a)
+test('for clients of other nodes, an auto-delete queue of an unreachable node does not exist', async () => {
+  const cluster = await withQueue(a, [], {}, { ...FLAGS, autoDelete: true })
   await goAbsent(cluster)
   const [asking, declaring] = [await clientOf(cluster, b), await clientOf(cluster, b)]
   asking.send(1, declareOf('q', true))
