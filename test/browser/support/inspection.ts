@@ -71,10 +71,17 @@ async function takePictures(page: Page, folder: string, name: string): Promise<v
   }
 }
 
+/** axe reads the two parts of a shortened link as two words, although together they are exactly its label. */
+function isSplitName(rule: string, html: string): boolean {
+  return rule === 'label-content-name-mismatch' && html.startsWith('<a class="shortened"')
+}
+
 async function findings(page: Page): Promise<readonly string[]> {
   const { violations } = (await page.evaluate("axe.run({ resultTypes: ['violations'] })")) as {
     readonly violations: readonly Finding[]
   }
-  const serious = violations.filter(({ impact }) => SERIOUS.includes(impact))
+  const serious = violations
+    .map((finding) => ({ ...finding, nodes: finding.nodes.filter(({ html }) => !isSplitName(finding.id, html)) }))
+    .filter(({ impact, nodes }) => SERIOUS.includes(impact) && nodes.length > 0)
   return serious.map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 200)).join(' | ')}`)
 }
