@@ -18,7 +18,7 @@ test('a large heap may grow by 30 %', () => {
   expect(growthPercent(1024 * MIB)).toBe(30)
 })
 
-/** V8's trace while a process with a heap of this size allocates 80 MiB of buffers: over 64 MiB, but below 30 % of a large heap. */
+/** V8's trace while a process with a heap of this size allocates 75 MiB of buffers: over 64 MiB, but below 30 % of a large heap. */
 function traceOfBuffers(heapMib, laterWatermarkMib = 4096) {
   const program = `
     import { setFlagsFromString } from 'node:v8'
@@ -31,7 +31,7 @@ function traceOfBuffers(heapMib, laterWatermarkMib = 4096) {
     watermarkMib = ${laterWatermarkMib}
     await new Promise((resolve) => setTimeout(resolve, 1000)) // This timer fires after the next sample.
     setFlagsFromString('--trace-incremental-marking')
-    globalThis.buffers = Array.from({ length: 80 }, () => Buffer.allocUnsafeSlow(${MIB}))`
+    globalThis.buffers = Array.from({ length: 75 }, () => Buffer.allocUnsafeSlow(${MIB}))`
   return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], { encoding: 'utf8' })
 }
 
