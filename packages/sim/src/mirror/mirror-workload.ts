@@ -155,6 +155,7 @@ export class MirrorWorkload {
       const { application, metadata } = node
       if (application === undefined || metadata === undefined) continue
       for (const record of metadata.queues()) {
+        if (!this.#takesPublishes(record)) continue
         const publisher = new SimPublisher(`${node.id}${this.#nextName()}`, application, this.#dependencies)
         publisher.publish([record], { isPersistent: this.#world.chance(0.7), bytes: 40 })
         publishers.push(publisher)
@@ -163,10 +164,13 @@ export class MirrorWorkload {
     return () => publishers.reduce((count, { awaitedCount }) => count + awaitedCount, 0)
   }
 
+  /** A queue of dropped messages does not deduplicate, so it gets no publish that may be repeated. */
+  #takesPublishes({ name }: QueueRecord): boolean {
+    return this.#dependencies.sent === undefined || retainedFrom(name) === undefined
+  }
+
   #publish(node: SimNode, publisher: SimPublisher): void {
-    // A queue of dropped messages does not deduplicate, so it gets no publish that may be repeated.
-    const mayRepeat = this.#dependencies.sent !== undefined
-    const records = this.#queuesOf(node).filter(({ name }) => !mayRepeat || retainedFrom(name) === undefined)
+    const records = this.#queuesOf(node).filter((record) => this.#takesPublishes(record))
     const count = this.#world.chance(0.85) ? 1 : 2
     const targets: QueueRecord[] = []
     for (let i = 0; i < count; i += 1) {
@@ -281,7 +285,8 @@ export class MirrorWorkload {
       const client = world.chance(0.4) ? world.pick(this.#nodes()) : undefined
       const publisher = client?.application?.takesRequests ? this.#clients.get(client)?.publishers[0] : undefined
       const known = client?.metadata?.queueByUid(record.uid)
-      if (known !== undefined && publisher?.publish([known], { isPersistent: true, bytes: 40 })) this.published += 1
+      const isTarget = known !== undefined && this.#takesPublishes(known)
+      if (isTarget && publisher?.publish([known], { isPersistent: true, bytes: 40 })) this.published += 1
 
       const to = world.pick(record.mirrors) as NodeId // The sync set has a mirror.
       world.schedule(world.between(0, 4), () => {
