@@ -220,11 +220,14 @@ export class Committer {
 
     const [removed] = removals.values()
     const hasOnlySource = removals.size === 1 && targets.length === 0 && !hasGroups
+    // Only two phases are repeated until such a queue can admit the messages.
+    const isAnyLoading = targets.some((target) => target.kind === 'local' && target.isLoading)
     return {
       ...size,
-      isSinglePublish: isSinglePublish(commit),
+      isSinglePublish: !isAnyLoading && isSinglePublish(commit),
       mayBeRefusedRemotely: targets.some(({ kind, record }) => kind === 'remote' && this.#mayRefuse(record)),
-      isOnThisNode: !hasGroups && targets.every(isOnlyLocal) && this.#localSources(commit) !== undefined,
+      isOnThisNode:
+        !hasGroups && !isAnyLoading && targets.every(isOnlyLocal) && this.#localSources(commit) !== undefined,
       soleQueueAcks: hasOnlySource && removed?.discards.length === 0 ? removed.acks.length : 0,
       hasQueue: targets.length + removals.size > 0,
       hasLastingQueue: queues.some(isLasting),

@@ -80,6 +80,7 @@ export class PreparedPart {
     text: string,
   ): PreparedPart | Obstacle {
     if (directory.messageLog.isDiskFull) return 'diskFull'
+    if (queue.isLoading) return 'unavailable' // The client's node repeats the commit.
 
     const work = workOf(directory, queue, text)
     const addsMessages = work.part.records.length + work.demand.count > 0

@@ -21,7 +21,7 @@ import { decisionEntry, entryMessage, isContinuation } from './staged-message.ts
 import { headerLookup, type TransactionMessages } from './transaction-messages.ts'
 import { TransactionTable } from './transaction-table.ts'
 
-/** About 20 ms of work. A shorter queue is loaded at once, so that its new leader refuses no publish. */
+/** About 20 ms of work. A shorter queue that is in memory is loaded at once, so that no publish waits. */
 const LOADED_AT_ONCE = 8_192
 /** Abandoned commits are rare, and the next tick finds the rest. */
 const ABANDONED_AT_ONCE = 256
@@ -42,11 +42,12 @@ export interface TransactionSummary {
 export class ExchangeTransactions implements TransactionAdmission {
   readonly stored: TransactionMessages
   readonly table: TransactionTable
-  /** Until the table is complete, every publish is refused. */
+  /** Until the table is complete, every publish waits. */
   isLoaded = false
   readonly #counts: TransactionCounts
   readonly #releaser: Releaser
   readonly #checker: Checker
+  readonly #whenLoaded: (() => void)[] = []
   #admitted: TransactionHeaders | undefined = undefined
   #isOwnDecision = false
 
@@ -72,6 +73,10 @@ export class ExchangeTransactions implements TransactionAdmission {
   /** The targets that are full or unavailable. */
   get blockingQueues(): readonly QueueUid[] {
     return this.#releaser.blockingQueues
+  }
+
+  whenLoaded(done: () => void): void {
+    this.#whenLoaded.push(done)
   }
 
   admit(message: MessageRef, isAdmitted: boolean): Admittance {
@@ -195,8 +200,12 @@ export class ExchangeTransactions implements TransactionAdmission {
     }
     const loaded = (): void => {
       this.isLoaded = indexes.length < LOADED_AT_ONCE
-      if (this.isLoaded) this.#releaser.resume()
-      else stored.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
+      if (!this.isLoaded) {
+        stored.later(() => this.#load((indexes.at(-1) ?? 0) + 1))
+        return
+      }
+      this.#releaser.resume()
+      for (const done of this.#whenLoaded.splice(0)) done()
     }
     stored.readEntries(indexes, (index) => index, loadOne, loaded)
   }

@@ -67,6 +67,7 @@ export class MessageDispatcher {
   readonly waiting: WaitingPublishes
   readonly #publisher: LocalPublisher
   readonly #refusals: Refusals
+  readonly #resendBufferOf: (record: QueueRecord) => ResendBuffer
   /** Undefined while in use: a full queue makes its deliveries when it is asked, and these may cause another publish. */
   #spareTargets: SortedTargets | undefined = new SortedTargets()
   /** The other leaders of the current publish. Reused, because this is the hot path. */
@@ -82,7 +83,14 @@ export class MessageDispatcher {
   confirmRefusalCause: Cause = 'noMetadataQuorum'
   #refused = 0
 
-  constructor(publisher: LocalPublisher, waiting: WaitingPublishes, refusals: Refusals, transit: TransitMemory) {
+  constructor(
+    publisher: LocalPublisher,
+    waiting: WaitingPublishes,
+    refusals: Refusals,
+    transit: TransitMemory,
+    resendBufferOf: (record: QueueRecord) => ResendBuffer,
+  ) {
+    this.#resendBufferOf = resendBufferOf
     this.transit = transit
     this.#refusals = refusals
     this.waiting = waiting
@@ -242,7 +250,7 @@ export class MessageDispatcher {
     return gates
   }
 
-  /** Hot. Returns whether any target is a stream or is led by another node. */
+  /** Hot. Returns whether any target is a stream, is led by another node, or is still loading. */
   #askLocalQueues(
     sorted: SortedTargets,
     targets: readonly QueueHandle[],
@@ -253,7 +261,7 @@ export class MessageDispatcher {
     let hasOthers = false
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
-      if (target.kind !== 'local') hasOthers = true
+      if (target.kind !== 'local' || target.isLoading) hasOthers = true
       else if (message.mayWait && this.#mustWait(target, isConfirmed)) sorted.addAwaited(target)
       else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
       else target.admitTo(sorted.local, message, isConfirmed)
@@ -261,7 +269,7 @@ export class MessageDispatcher {
     return hasOthers
   }
 
-  /** Hot. Collects the peers and buffers of the targets that are not local queues. */
+  /** Hot. Collects the peers and buffers of the targets that `#askLocalQueues` has not asked. */
   #collectOthers(
     sorted: SortedTargets,
     targets: readonly QueueHandle[],
@@ -271,10 +279,12 @@ export class MessageDispatcher {
   ): void {
     for (let i = 0; i < targetCount; i += 1) {
       const target = targets[i] as QueueHandle // i < targetCount.
-      if (target.kind === 'local') continue
+      if (target.kind === 'local' && !target.isLoading) continue
       if (message.mayWait && this.#mustWait(target, isConfirmed)) sorted.addAwaited(target)
       else if (this.#cannotConfirm(target, message, isConfirmed)) this.#refuse(sorted, target, this.confirmRefusalCause)
-      else this.#collect(sorted, target, message)
+      else if (target.kind !== 'local') this.#collect(sorted, target, message)
+      // The buffer's `ProducerIntake` holds the message until the queue is loaded.
+      else this.#resendBuffers[sorted.resendCount++] = this.#resendBufferOf(target.record)
     }
   }
 

@@ -34,6 +34,7 @@ import { PeerConnections } from '../remote/peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
+import type { ResendBuffer } from '../remote/resend/resend-buffer.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
 import { QueueStandby } from '../standby/queue-standby.ts'
@@ -318,7 +319,8 @@ export class QueueParts {
   }
 
   #createDispatcher({ refusals, account }: Omit<QueueDirectoryOptions, 'recovered'>): MessageDispatcher {
-    return new MessageDispatcher(this.publisher, this.#waiting, refusals, new TransitMemory(account))
+    const resendBufferOf = (record: QueueRecord): ResendBuffer => this.resendBuffers.of(record)
+    return new MessageDispatcher(this.publisher, this.#waiting, refusals, new TransitMemory(account), resendBufferOf)
   }
 
   #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {

@@ -102,6 +102,10 @@ export type ReleaseDone = (isReleased: boolean, isAdvancing?: boolean) => void
 
 /** Decides which publishes the queue of a transactional exchange accepts. */
 export interface TransactionAdmission {
+  /** False until a new leader has read the queue's entries. No publish can be admitted before that. */
+  readonly isLoaded: boolean
+  /** Calls `done` at the moment at which `isLoaded` becomes true, unless the queue closes first. */
+  whenLoaded(done: () => void): void
   /** `isAdmitted`: `acceptsAll` has accepted the message, so the limit of pending transactions does not apply. */
   admit(message: MessageRef, isAdmitted: boolean): Admittance
   /** Whether `admit` would accept all these publishes, in this order. */
@@ -386,7 +390,12 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     return this.#dependencies.transactionAdmissionOf(this.#queue.record.uid)
   }
 
-  /** False while the queue of a transactional exchange loads its transactions. */
+  /** Hot. Whether publishes must wait until the queue of a transactional exchange has loaded its transactions. */
+  get isLoading(): boolean {
+    return this.isTransactional && this.transactions?.isLoaded === false
+  }
+
+  /** False while the queue of a transactional exchange loads its transactions, or has lost its exchange. */
   get isReady(): boolean {
     return (
       !this.isTransactional ||

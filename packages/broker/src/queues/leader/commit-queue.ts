@@ -63,6 +63,11 @@ export class CommitQueue {
     return this.isClosed && this.#queue.closedWith?.kind === 'notFound'
   }
 
+  /** As in `Admission`. */
+  get isLoading(): boolean {
+    return this.#queue.admission.isLoading
+  }
+
   /** False while the queue of a transactional exchange loads its transactions. */
   get isReady(): boolean {
     return this.#queue.admission.isReady

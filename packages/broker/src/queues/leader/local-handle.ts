@@ -82,6 +82,10 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   get readyCount(): number {
     return this.queue?.readyCount ?? this.dormant?.size ?? 0
   }
+  /** Hot. As in `Admission`. */
+  get isLoading(): boolean {
+    return this.queue?.admission.isLoading === true
+  }
   /** The queue has been deleted, or has another leader. */
   get isClosed(): boolean {
     return this.queue?.isClosed ?? this.dormant === undefined

@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import { isLeaderAlone, type QueueRecord } from '@warren/model'
+import { isLeaderAlone, isTransactionQueue, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate, Lease } from '@warren/resources'
 import type {
   BrowsedPage,
@@ -304,7 +304,8 @@ export class RemoteQueues {
   }
 
   #resendBufferOf(record: QueueRecord): ResendBuffer | undefined {
-    const isBuffered = isResent(record) || mayHaveJustMoved(record)
+    // Only a `ProducerIntake` can hold a publish while the queue of a transactional exchange loads.
+    const isBuffered = isResent(record) || mayHaveJustMoved(record) || isTransactionQueue(record.name)
     return isBuffered ? this.#resendBuffers.of(record) : this.#resendBuffers.find(record.uid)
   }
 }

@@ -5,8 +5,11 @@
  *
  * After a failure the leader may not know whether it has a publish (SEQUENCE-3). A publisher with confirms then gets a
  * nack, and decides for itself. A publish without a confirm is enqueued as redelivered: repeated rather than lost.
+ *
+ * While a new leader loads the transactions of an exchange, the intake holds copies of the publishes in their order. They
+ * are unanswered, so the producer's `ResendBuffer` limits them.
  */
-import { assert, type LogIndex, type MessageRef } from '@warren/kernel'
+import { assert, type LogIndex, MessageRef } from '@warren/kernel'
 import { endOfEpoch, epochOfIndex, mayRefuse } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import type { ConfirmParts, PartFailure } from '../../../../confirm-parts.ts'
@@ -39,6 +42,8 @@ export class ProducerIntake implements ConfirmParts {
   readonly #publisher: LocalPublisher
   readonly #answer: IntakeAnswer
   readonly #parts = new PublishParts()
+  /** Each takes one publish that has arrived while the queue was loading. */
+  #held: (() => void)[] = []
   #isClosed = false
 
   constructor(options: ProducerIntakeOptions) {
@@ -54,6 +59,11 @@ export class ProducerIntake implements ConfirmParts {
    */
   take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageRef): void {
     const { queue } = this
+    if (queue.admission.isLoading) {
+      this.#hold(message, (copy) => this.take(sequence, firstEpoch, flags, origin, copy))
+      return
+    }
+
     const { isPersistent } = message
     const producer = this.#producer
     const fate = this.#fateOf(sequence, firstEpoch, flags, origin)
@@ -91,6 +101,24 @@ export class ProducerIntake implements ConfirmParts {
     // The answer comes after the message is written, because a local producer then reuses the message's memory.
     if (isNacked) this.#answer(sequence, { cause: 'maxLength', queue: queue.record })
     else this.#await(sequence, parts)
+  }
+
+  #hold(message: MessageRef, take: (copy: MessageRef) => void): void {
+    const { queue } = this
+    const { epoch } = queue
+    const record = Buffer.allocUnsafe(message.recordBytes)
+    message.write(record, 0)
+    this.#held.push(() => {
+      if (this.#isClosed || queue.epoch !== epoch) return // The producer resends it.
+      const copy = new MessageRef()
+      copy.read(record, 0, record.length)
+      take(copy)
+    })
+    if (this.#held.length > 1) return
+
+    queue.admission.transactions?.whenLoaded(() => {
+      for (const takeHeld of this.#held.splice(0)) takeHeld()
+    })
   }
 
   /** VISIT-1: a queue that falls asleep closes its intakes, so it stays open until the publish is answered. */
@@ -137,6 +165,7 @@ export class ProducerIntake implements ConfirmParts {
   /** The queue has a new leader, or the producer's session has ended. */
   close(): void {
     this.#isClosed = true
+    this.#held = []
   }
 
   expect(): void {}
