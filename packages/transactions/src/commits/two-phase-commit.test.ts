@@ -124,7 +124,7 @@ test.each([
 test.each([
   [[refused(2, 'refused')], rolledBack("queue 'q2' is full, or refuses a message")],
   [[UNKNOWN, refused(2, 'diskFull')], rolledBack("queue 'q2' is on a node whose disk is full")],
-  [[refused(9, 'unsafe')], rolledBack('a queue is unavailable')],
+  [[refused(9, 'unsafe')], rolledBack('a queue was deleted')],
   [[UNKNOWN, DELETED], IN_DOUBT],
 ])('the answers %j end the commit with %j (COMMIT-2)', (answers, outcome) => {
   const { node, outcomes, answerAndWait } = sent()

@@ -237,7 +237,7 @@ export class TwoPhaseCommit {
     const record = uid === undefined ? undefined : this.#dependencies.metadata.current.queueByUid(uid)
     if (this.#isInDoubt) this.#end(UNANSWERED)
     else if (record === undefined)
-      this.#end({ kind: 'rolledBack', reason: 'a queue is unavailable', cause: 'leaderUnreachable' })
+      this.#end({ kind: 'rolledBack', reason: 'a queue was deleted', cause: 'queueDeleted' })
     else this.#end(rolledBack(record, obstacle, isCause(cause) ? cause : undefined))
   }
 
