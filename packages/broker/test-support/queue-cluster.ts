@@ -136,6 +136,7 @@ export class QueueCluster extends SteppedCluster {
     const { priority = 0, expiration } = options.properties ?? {}
     const ttlMs = options.ttlMs ?? (expiration === undefined ? NO_TTL : Number(expiration))
     message.begin(content, 0, content.length, persistent, contentBodyBytes(content, 0), priority, ttlMs)
+    message.mayWait = options.mayWait === true
     if (options.hiddenKeys !== undefined) message.hideKeys(options.hiddenKeys)
     return dispatcher.publish(targets, targets.length, message, tracker, tracker?.next() ?? 0)
   }
@@ -161,6 +162,7 @@ interface PublishOptions {
   readonly exchange?: string
   readonly routingKey?: string
   readonly ttlMs?: number
+  readonly mayWait?: boolean
   readonly hiddenKeys?: readonly string[]
   readonly extension?: string
   /** Body bytes; the text is padded with blanks. */

@@ -39,7 +39,7 @@ interface Term {
   /** The messages and lane changes that arrive while the log is being opened. */
   readonly backlog: ((service: LeaderService | undefined) => void)[]
   /** The last batch of each node that was refused because the log was not open, or the node was down. */
-  readonly refused: Map<NodeId, BatchId>
+  readonly refused: Map<NodeId, BatchId & { readonly reason: string }>
   /** The nodes whose messages for the coordinator or usage reports were dropped, because the log was not open. */
   readonly ignored: Set<NodeId>
   /** Set if the log could not be opened. */
@@ -87,13 +87,12 @@ export class HostedStream {
   /** The message is of the current epoch. */
   toLeader(from: NodeId, address: StreamAddress, message: ToLeader, bytes: Buffer): void {
     this.#withLeader((service) => {
-      if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
-      else if (message.kind === 'batch' && this.#isDown(from, message)) {
-        // The publishers of a node that was down may have used these ids again.
-        const { incarnation, sequence } = message
-        this.#term?.refused.set(from, message) // The node may return, and continue with later batches.
-        this.#node.network.send(from, address, { kind: 'refused', incarnation, sequence, reason: SENDER_IS_DOWN })
-      } else service.receive(from, message, bytes)
+      const reason = this.#reasonOfEarlierRefusal(from, message)
+      if (service === undefined || reason !== undefined) this.#refuse(from, address, message, reason)
+      // The publishers of a node that was down may have used these ids again.
+      else if (message.kind === 'batch' && this.#isDown(from, message))
+        this.#refuse(from, address, message, SENDER_IS_DOWN)
+      else service.receive(from, message, bytes)
     })
   }
 
@@ -216,14 +215,13 @@ export class HostedStream {
   }
 
   /**
-   * Whether the batch was sealed before its node knew of a refusal. If it were stored and the refusal got lost, the
+   * Defined if the batch was sealed before its node knew of a refusal. If it were stored and the refusal got lost, the
    * refused batch would be resent and pass for a duplicate.
    */
-  #followsRefusal(from: NodeId, message: ToLeader): boolean {
+  #reasonOfEarlierRefusal(from: NodeId, message: ToLeader): string | undefined {
     const refused = this.#term?.refused.get(from)
-    return (
-      message.kind === 'batch' && message.incarnation === refused?.incarnation && message.oldest <= refused.sequence
-    )
+    if (message.kind !== 'batch' || message.incarnation !== refused?.incarnation) return undefined
+    return message.oldest <= refused.sequence ? refused.reason : undefined
   }
 
   /** An unlisted node was removed, because `StreamDirectory` passes on no batch of a node that may have just joined. */
@@ -233,12 +231,13 @@ export class HostedStream {
     return member === undefined || hasEnded(member, incarnation, returns)
   }
 
-  #refuse(from: NodeId, address: StreamAddress, message: ToLeader): void {
+  #refuse(from: NodeId, address: StreamAddress, message: ToLeader, reason?: string): void {
     const { network } = this.#node
-    const text = `${LOG_IS_UNUSABLE}: ${this.replica.failure}`
+    const text = reason ?? `${LOG_IS_UNUSABLE}: ${this.replica.failure}`
     if (message.kind === 'batch') {
-      const { incarnation, sequence } = message
-      this.#term?.refused.set(from, message)
+      const { incarnation, sequence, oldest } = message
+      // A batch that is sent again has an `oldest` above its own sequence (PRODUCER-9).
+      this.#term?.refused.set(from, { incarnation, sequence: Math.max(sequence, oldest), reason: text })
       network.send(from, address, { kind: 'refused', incarnation, sequence, reason: text })
     } else if (message.kind === 'askLeader') {
       network.replyTo(from, address.uid, message.id)(fail({ kind: 'unavailable', text }))

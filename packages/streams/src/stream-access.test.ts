@@ -157,6 +157,39 @@ test('a batch from before an absence takes no publishing ids after its node has 
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
 })
 
+test.each([1, 2])(
+  'publishes without confirms outlast %i absences of their node, once and in order (PRODUCER-9)',
+  async (absences) => {
+    const cluster = await open()
+    const { queues } = cluster
+    const send = (text: string) => queues.publish('c', [cluster.stream('c')], text, { mayWait: true })
+    const texts = ['stored']
+    cluster.hold('a', 'c')
+    send('stored')
+    await queues.quiet()
+    for (let returns = 0; returns < absences; returns += 1) {
+      const period = { node: 'c', incarnation: queues.node('c').incarnation, returns }
+      cluster.hold('c', 'a')
+      cluster.append('c', 'p', [[1, 'nacked']])
+      send(`delayed${returns}`)
+      await queues.quiet()
+      await cluster.commit({ kind: 'nodeUnreachable', ...period })
+      await cluster.release('c', 'a')
+      await cluster.release('a', 'c')
+      send(`absent${returns}`)
+      await queues.pass(2_000)
+      await cluster.commit({ kind: 'nodeReturned', ...period })
+      send(`back${returns}`)
+      await queues.pass(2_000)
+      texts.push(`delayed${returns}`, `absent${returns}`, `back${returns}`)
+    }
+    await cluster.publish('c', 'confirmed')
+
+    expect(await cluster.read('a')).toBe([...texts, 'confirmed'].map((text, offset) => `${offset}:${text}`).join(' '))
+    expect(cluster.tracker.state).toBe(`${'n'.repeat(absences)}a`)
+  },
+)
+
 test('a batch that a removed node resends takes no publishing ids (PRODUCER-4)', async () => {
   const cluster = await open()
   const { network } = cluster.queues

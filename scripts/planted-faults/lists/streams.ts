@@ -283,6 +283,14 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     test: `${BROKER}/stream-access.test.ts`,
   },
   {
+    name: 'stream/drops-the-publishes-of-an-unreachable-node',
+    rules: ['PRODUCER-9'],
+    file: `${BROKER}/access/stream-producer.ts`,
+    original: 'else if (text === SENDER_IS_DOWN) this.#failAllButWaiting()',
+    faulty: '',
+    test: `${BROKER}/stream-access.test.ts`,
+  },
+  {
     name: 'stream/stores-the-batches-of-a-fenced-publisher',
     rules: ['PUBLISHER-1'],
     file: `${BROKER}/leader/publisher-fence.ts`,

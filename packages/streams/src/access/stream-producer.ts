@@ -17,6 +17,8 @@
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
+ * PRODUCER-9 The batches that `mayWait` have no publishing ids, so they outlast a refusal under PRODUCER-4. They are sent
+ * again at each check, with their own sequences, until the leader counts this node as running.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -28,7 +30,7 @@ import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
-import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
+import { type Batch, causeOfRefusal, SENDER_IS_DOWN } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'
 import { type OutgoingBatch, PacedSender } from './paced-sender.ts'
@@ -98,6 +100,10 @@ export class StreamProducer {
   #lastWithEntries = 0
   /** The confirms up to this batch have been answered. */
   #answered = 0
+  /** PRODUCER-9. The leader has refused unanswered batches, which have yet to be sent again. */
+  #hasRefused = false
+  /** PRODUCER-9. This node knows of all refusals below this sequence, which no batch has. */
+  #resentAt = 0
   /** When a tick first found the stream without a leader or a majority. */
   #stalledSinceMs: number | undefined = undefined
   /** `refusing`: writes fail until the stream has a leader and a majority again (PRODUCER-2). */
@@ -285,14 +291,36 @@ export class StreamProducer {
     const { vhost, name } = this.#link.record
     if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
-    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text))
-    else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
+    const error = { kind: 'unavailable', text } as const
+    if (chunkEntries(batch.chunk) === 0)
+      this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), error)
+    else if (text === SENDER_IS_DOWN) this.#failAllButWaiting()
+    else this.#answerAll(error, causeOfRefusal(text))
+  }
+
+  #failAllButWaiting(): void {
+    if (this.#mayWait) this.seal()
+    this.#answerAll({ kind: 'unavailable', text: SENDER_IS_DOWN }, causeOfRefusal(SENDER_IS_DOWN), true)
+    this.#hasRefused = this.#unanswered.some(({ mayWait }) => mayWait)
+  }
+
+  #resendRefused(): void {
+    this.#failAllButWaiting() // The leader refuses every batch that was sealed since the first refusal.
+    this.#hasRefused = false
+    this.#sequence += 1
+    this.#resentAt = this.#sequence
+
+    const current = { oldest: this.#resentAt, returns: ownReturns(this.#node) }
+    this.sender.answered(this.#unanswered)
+    this.#unanswered = this.#unanswered.map((batch) => ({ ...batch, message: { ...batch.message, ...current } }))
+    for (const batch of this.#unanswered) this.sender.send(batch)
   }
 
   /** PRODUCER-2. Called periodically, and when the metadata or a lane has changed. */
   check(nowMs: number): void {
     const { record, isConnected } = this.#link
     if (this.#state === 'closed') return
+    if (this.#hasRefused) this.#resendRefused()
     this.sender.check()
     this.#expireClaims(nowMs)
     if (isConnected && !isBelowMinimum(record)) {
@@ -412,7 +440,7 @@ export class StreamProducer {
     this.#sequence += 1
     const { incarnation } = this.#node
     const publisher = ids === '' ? '' : this.#publisher
-    const oldest = this.#unanswered[0]?.message.sequence ?? this.#sequence
+    const oldest = Math.max(this.#unanswered[0]?.message.sequence ?? this.#sequence, this.#resentAt)
     const returns = ownReturns(this.#node)
     const claim = this.#claims.get(publisher)
     const message: Batch = {

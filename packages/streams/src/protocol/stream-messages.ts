@@ -29,7 +29,7 @@ export interface Batch {
   readonly returns: number
   /** Increases with each batch of this incarnation for this stream. */
   readonly sequence: number
-  /** The sequence of the oldest batch that had no answer when this one was sealed. */
+  /** The sequence of the oldest batch that had no answer when this one was sealed. A refusal is an answer. */
   readonly oldest: number
   /** Empty unless the entries are deduplicated. */
   readonly publisher: string
