@@ -23,6 +23,9 @@ const FAILED = 1
 const ANNOUNCED = 2
 const MAY_WAIT = 4
 
+/** The detail of a drop whose publisher knows that the message was not confirmed. */
+export const UNSENT_NACK = 'the channel was closed before the nack'
+
 /** The protocol's side of publisher confirms. It is called at the end of a turn, and when the channel closes. */
 export interface ConfirmSink {
   /** Every queue of the message is responsible for it. `isMultiple` includes all earlier unannounced publishes. */
@@ -150,7 +153,8 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
   partFailed(seqNo: number, failure: PartFailure): void {
     const { cause, limit, queue } = failure
     if (this.#isClosed) {
-      this.#publisher.record(cause, 'drop', limit, queue) // The client can no longer be told.
+      // The client can no longer be told.
+      this.#publisher.record(cause, 'drop', limit ?? (this.mayWait(seqNo) ? undefined : UNSENT_NACK), queue)
       return
     }
 
