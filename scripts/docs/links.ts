@@ -79,7 +79,7 @@ function anchorsOf(file: string): ReadonlySet<string> {
 }
 
 /** The anchor that GitHub generates for a heading. */
-function anchorOf(heading: string): string {
+export function anchorOf(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/\]\([^)]*\)/g, ']')

@@ -22,6 +22,7 @@ KIND is one of these, or all (the default):
   zones      queues and streams whose replicas move between zones and are rebuilt
   maintenance  queues and streams that operators move to other nodes, and pause
   rate         mirrored and quorum queues with a limit on their delivery rate
+  unconfirmed  publishers without confirms, under faults and overlapping moves
   carried    delayed messages, and messages that operators move
   combined   AMQP clients on queues with random combinations of features
   stream     streams with publishers, readers and a consumer group
@@ -39,7 +40,7 @@ KIND is one of these, or all (the default):
   formation  peer discovery and join scripts: restarts, empty disks and an added node
   members    nodes join and leave under operator commands
 --seeds: default 100, starting at 1. --mode: only the seeds with that partition handling (metadata) or those
-faults (mqtt, combined, stream, transactional, commits, backup: none, crashes, all-faults; for commits also pair and trio).
+faults (mqtt, combined, stream, transactional, commits, backup, unconfirmed: none, crashes, all-faults; for commits also pair and trio).
 --with: takes seeds that have exactly these conditions: all, none, or a comma-separated list of
 ${CONDITIONS.join(', ')}. Other seeds draw their conditions.
 --trace: the last N events of a failure, default ${TRACE_EVENTS}. --failures: goes on until N seeds failed, default 3.`
@@ -108,8 +109,13 @@ class Totals {
   }
 
   print(): void {
-    for (const [name, value] of this.#sums)
-      console.log(`  ${name.padEnd(16)} ${(value / Math.max(this.done, 1)).toFixed(1)} a run`)
+    for (const [name, value] of this.#sums) {
+      // Some rows of the table of causes are used so rarely that their average would be 0.
+      const amount = name.startsWith('row ')
+        ? `${value} in all`
+        : `${(value / Math.max(this.done, 1)).toFixed(1)} a run`
+      console.log(`  ${name.padEnd(16)} ${amount}`)
+    }
     for (const [mode, { done, failed, recoveryMsMax }] of this.#modes) {
       console.log(
         `  ${mode.padEnd(16)} ${done} hold, ${failed} failed; recovery at most ${Math.round(recoveryMsMax)} ms`,

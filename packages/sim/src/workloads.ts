@@ -21,6 +21,7 @@ import { StallRun } from './stalls/stall-run.ts'
 import { StandbyRun } from './standby/standby-run.ts'
 import { StreamRun } from './streams/stream-run.ts'
 import { TransactionalRun } from './transactional/transactional-run.ts'
+import { UnconfirmedRun } from './unconfirmed/unconfirmed-run.ts'
 import { blockStartOf } from './world/conditions.ts'
 
 export type Report = { readonly [name: string]: number | string }
@@ -83,6 +84,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     mode: 'rate',
     run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 2 === 0, isRateLimited: true }).run(),
   }),
+  unconfirmed: (seed, traceEvents) => new UnconfirmedRun(seed, traceEvents),
   expiry: (seed, traceEvents) => new ExpiryRun(seed, traceEvents),
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {

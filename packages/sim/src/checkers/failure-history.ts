@@ -5,10 +5,9 @@
 import type { NodeId } from '@warren/kernel'
 
 /**
- * - `down <node>`: the node does not serve, or the cluster does not count it as running.
+ * - `down <node>`: the node has joined, and does not serve, or the cluster does not count it as running.
  * - `failure`: a node is down, frozen or cut off, a lane has broken, a disk is full, or a clock has jumped.
  * - `delay`: a disk or a link is slow.
- * - `hungDisk`: a disk has been held or throttled for longer than the pause that must only delay clients.
  * - `failed <node>`: the node is down or frozen, or its disk is full.
  * - `cut <node> <peer>`: the link in that direction is cut, or the lane has broken at the node's end.
  * - `leaderChange <queue>`: the queue has a new epoch that a running node has not applied yet.
@@ -21,7 +20,6 @@ export type Condition =
   | 'failure'
   | 'fullDisk'
   | 'delay'
-  | 'hungDisk'
   | 'clockJump'
 
 /** The parts of the cluster that have handled a message. */

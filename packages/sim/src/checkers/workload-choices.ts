@@ -10,8 +10,6 @@ export function vhostOf({ queue, client }: RefusalEvent): string | undefined {
 }
 
 export class WorkloadChoices {
-  /** Set once the workload has corrupted or removed stored messages. A node may find the damage at any later time. */
-  hasDamagedDisks = false
   /** The vhosts whose clients meet no fault, although the cluster may have had one shortly before. */
   readonly faultlessVhosts = new Set<string>()
   readonly #vhostsByCause = new Map<Cause, Set<string>>()

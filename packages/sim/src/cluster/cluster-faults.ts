@@ -39,6 +39,8 @@ export class ClusterFaults {
   /** Counts the calls of `heal`. A fault that was scheduled before the last one does not occur. */
   #round = 0
   healedAtMs = Number.NEGATIVE_INFINITY
+  /** Whether the workload has chosen the mode `none`, and has not cut a link itself. */
+  isFaultless = false
   #isActive = false
   crashes = 0
   stops = 0
@@ -73,6 +75,7 @@ export class ClusterFaults {
 
   begin(mode: FaultMode): void {
     this.upgrade.schedule()
+    this.isFaultless = mode === 'none' && !this.#network.hasFaults
     if (mode === 'none') return
     this.#isActive = true
     if (mode === 'all-faults') this.degraded.begin(this.#nodes())

@@ -20,6 +20,8 @@ export class LaneFabric {
   readonly lanes = new LaneNetwork()
   /** A new session between the two nodes has begun. */
   onConnected: (a: NodeId, b: NodeId) => void = () => {}
+  /** `break` has broken the lane between the two nodes. */
+  onBreak: (a: NodeId, b: NodeId) => void = () => {}
   /** Two nodes that can reach each other reconnect within this time. */
   reconnectMs = RECONNECT_MS
   /** This node receives no batches, so its replicas fall behind while its Raft log stays current. */
@@ -60,6 +62,7 @@ export class LaneFabric {
     const session = this.#sessions.get(nameOf(a, b))
     if (session === undefined) return
     this.#world.note('lane breaks', a, b)
+    this.onBreak(a, b)
     const first = this.#world.chance(0.5) ? session.a : session.b
     first.lose()
     if (this.#world.chance(0.7)) {

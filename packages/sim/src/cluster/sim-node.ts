@@ -87,6 +87,8 @@ export class SimNode {
   isDiskFull = false
   /** Set when the disk fills up. A checker clears it once the writes that waited for disk space have finished. */
   wasDiskFull = false
+  /** Set by a workload that corrupts or removes its stored messages. */
+  hasCorruptData = false
   /** Set from the time that a start has read the Raft log, until the next start or a crash. */
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */

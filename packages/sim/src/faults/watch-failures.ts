@@ -2,11 +2,11 @@
 import type { NodeId, QueueUid } from '@warren/kernel'
 import { isBelowMinimum } from '@warren/model'
 import { type Condition, FailureHistory } from '../checkers/failure-history.ts'
-import { PAUSE_MS_MAX } from '../cluster/degraded/degraded-part.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
+import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 
-/** The workload's checks and the shared rules read the same history. */
+/** All checks of a workload read the same history. */
 const HISTORIES = new WeakMap<SimCluster, FailureHistory>()
 
 /** Call it before the cluster forms. Queues are watched only in the default vhost, and with one history. */
@@ -43,7 +43,8 @@ function beginHistory(world: World, cluster: SimCluster): FailureHistory {
   fabric.lanes.recordBreak = (node, peer) => instants.push(`cut ${node} ${peer}`, 'failure')
 
   let jumpedMs = 0
-  let lastWithoutThrottleMs = world.nowMs
+  /** A node that is still joining has not failed. */
+  const joined = new Set<SimNode>()
   const sample = (): readonly Condition[] => {
     const conditions: Condition[] = faults.lastingCount > 0 || faults.degraded.isActive ? ['delay'] : []
     conditions.push(...minorities, ...instants.splice(0))
@@ -52,24 +53,22 @@ function beginHistory(world: World, cluster: SimCluster): FailureHistory {
     jumpedMs = faults.jumpedMs
 
     let oldestIndex = Number.POSITIVE_INFINITY
-    let hasThrottle = false
     const newest = cluster.newestMetadata
-    for (const { id, isServing, isHealthy, isDiskFull, disk, application, metadata: applied } of nodes.values()) {
-      hasThrottle ||= disk.throttle !== undefined
-      if (!isServing || newest.member(id)?.running !== true) conditions.push(`down ${id}`, `failed ${id}`, 'failure')
+    for (const node of nodes.values()) {
+      const { id, isServing, isHealthy, isDiskFull, application, metadata: applied } = node
+      if (isServing && newest.member(id)?.running === true) joined.add(node)
+      else if (joined.has(node)) conditions.push(`down ${id}`, `failed ${id}`, 'failure')
       if (!isHealthy) conditions.push(`failed ${id}`, 'failure')
       if (isDiskFull || application?.messageLog.isDiskFull === true)
         conditions.push('fullDisk', `failed ${id}`, 'failure')
       oldestIndex = Math.min(oldestIndex, applied?.appliedIndex ?? oldestIndex)
     }
-    if (!hasThrottle) lastWithoutThrottleMs = world.nowMs
-    if (world.nowMs - lastWithoutThrottleMs > PAUSE_MS_MAX) conditions.push('hungDisk')
     for (const [change, index] of leaderChanges) if (oldestIndex < index) conditions.push(change)
     return conditions
   }
 
   const history = new FailureHistory(world, sample, (queue) => leaders.get(queue))
-  world.onEvent = () => history.observe()
+  world.eventWatchers.push(() => history.observe())
   return history
 }
 

@@ -172,7 +172,6 @@ export class MirrorRun {
     this.#workload.bindDeadLetterQueues(this.#queues.slice(0, 2))
     this.#workload.begin(this.#cluster.faults)
     this.#cluster.faults.begin('all-faults')
-    this.#cluster.choices.hasDamagedDisks = this.#rot !== undefined
     this.#rot?.begin()
     zones?.begin(FAULT_MS)
     maintenance?.begin(FAULT_MS)

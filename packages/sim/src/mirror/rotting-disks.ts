@@ -68,6 +68,7 @@ export class RottingDisks {
     const { file, offset, record, bytes } = found
     this.#world.note('rots', node.id, uid, index, file, offset)
     node.messageDisk.rot(file, offset + record + this.#world.random.below(bytes - record))
+    node.hasCorruptData = true
     this.count += 1
   }
 }

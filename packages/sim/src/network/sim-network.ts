@@ -53,6 +53,11 @@ export class SimNetwork {
     return this.#cut.size + this.#refusing.size > 0
   }
 
+  /** As `hasFaults`, for the links from and to one process. */
+  hasFaultAt(process: string): boolean {
+    return this.hasFaults && [...this.#cut, ...this.#refusing.keys()].some((link) => link.split('>').includes(process))
+  }
+
   cut(from: string, to: string): void {
     this.#cut.add(`${from}>${to}`)
   }

@@ -11,6 +11,8 @@ export class SimProcess implements Clock, Timers {
   readonly name: string
   /** Called at each start, before the process runs. */
   onStart: () => void = () => {}
+  /** The true time at which its monotonic clock last jumped. */
+  jumpedAtMs = Number.NEGATIVE_INFINITY
   readonly #world: World
   #isAlive = false
   /** Counts the starts. Callbacks of an earlier start are dropped. */
@@ -128,6 +130,7 @@ export class SimProcess implements Clock, Timers {
   jumpClock(ms: number): void {
     if (ms > 0) this.#anchorLocalMs += ms
     else this.#wallOffsetMs += ms
+    if (ms > 0) this.jumpedAtMs = this.#world.nowMs
     this.#world.clockSteps.record(this.#world.nowMs, ms)
   }
 

@@ -4,23 +4,21 @@ import { degrade, pauseDisk } from '../cluster/degraded/degraded-part.ts'
 import { SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { CauseCheck } from './causes/cause-rules.ts'
+import { CAUSE_TABLE } from './causes/cause-table.ts'
 import { ProbeVhost } from './probe-vhost.ts'
 
-/** Longer than the time for which a fault, or the start of the cluster, explains a refusal. */
-const QUIET_MS = 5_100
-
-async function healthyNode() {
+/** The cluster has just formed. */
+async function healthyNode(size = 1) {
   const world = new World(1)
   const cluster = new SimCluster(world)
   const check = new CauseCheck(world, cluster)
-  await cluster.form({ onServing() {} }, 1)
+  await cluster.form({ onServing() {} }, size)
   const vhost = await ProbeVhost.create(world, cluster, 'v')
-  await cluster.pass(QUIET_MS)
   const node = vhost.pickNode()
   /** Resolves if the check accepts the refusal. */
-  const refuse = async (cause, { queue = 'q', user = 'v' } = {}) => {
-    const client = { connection: 'c', protocol: 'amqp', vhost: 'v', user }
-    node.application.broker.refusals.record({ cause, outcome: 'nack', queue: { vhost: 'v', name: queue }, client })
+  const refuse = async (cause, { queue = 'q', user = 'v', outcome = 'nack', detail = undefined } = {}) => {
+    const client = { connection: 'c', name: '', protocol: 'amqp', vhost: 'v', user }
+    node.application.broker.refusals.record({ cause, outcome, queue: { vhost: 'v', name: queue }, client, detail })
     world.throwIfAborted()
   }
   return { world, cluster, vhost, node, check, refuse }
@@ -35,7 +33,7 @@ test('a length limit explains the drops of its own queue only', async () => {
       client.publish('q', 'kept')
     },
   })
-  await vhost.expect('the queue drops a message', () => check.counts.refusals === 1)
+  await vhost.expect('the queue drops a message', () => check.report.refusals === 1)
   await expect(refuse('maxLength', { queue: 'unlimited' })).rejects.toThrow('SIM-CAUSE-1')
 })
 
@@ -61,14 +59,69 @@ test('a cluster must report every cause', async () => {
   await expect(refuse('unreported')).rejects.toThrow('SIM-CAUSE-2')
 })
 
-test('a crash explains a failure only until the node has recovered', async () => {
-  const { cluster, node, refuse } = await healthyNode()
-  node.crash()
-  node.start()
+/** The client's node is one of three. The queue `q` has no replicas, and is on another one. */
+async function remoteQueue() {
+  const healthy = await healthyNode(3)
+  const { cluster, vhost, node } = healthy
+  const [leader, other] = vhost.nodes.filter((each) => each !== node)
+  await cluster.commit([{ ...vhost.declaration('q'), leader: leader.id }])
+  return { ...healthy, leader, other }
+}
+
+test('the start of a cluster is no fault', async () => {
+  const { check, refuse } = await remoteQueue()
+  expect(check.report.excusedPercent).toBe(0)
+  await expect(refuse('leaderUnreachable')).rejects.toThrow('SIM-CAUSE-2')
+})
+
+test("the crash of a queue's leader explains a nack only until the row's time has passed", async () => {
+  const { cluster, check, leader, refuse } = await remoteQueue()
+  leader.crash()
+  leader.start()
   await cluster.settle('the node has restarted')
   await refuse('leaderUnreachable')
-  await cluster.pass(QUIET_MS)
+  expect(check.report['row leaderDown']).toBe(1)
+  expect(check.report.excusedPercent).toBeGreaterThan(0)
+
+  await cluster.pass(CAUSE_TABLE.leaderDown.afterMs + 100)
   await expect(refuse('leaderUnreachable')).rejects.toThrow('SIM-CAUSE-2')
+})
+
+test.each(['leaderUnreachable', 'leaderChanged', 'tooFewReplicas', 'nodeIsolated', 'noMetadataQuorum'])(
+  'the crash of a node that is not on the path does not explain %s',
+  async (cause) => {
+    const { cluster, other, refuse } = await remoteQueue()
+    other.crash()
+    await cluster.pass(100)
+    await expect(refuse(cause, { outcome: 'closeChannel' })).rejects.toThrow('SIM-CAUSE-2')
+  },
+)
+
+test("a broken lane explains a nack only if it leads to the queue's leader", async () => {
+  const near = await remoteQueue()
+  near.cluster.fabric.break(near.node.id, near.leader.id)
+  await near.refuse('leaderUnreachable')
+
+  const far = await remoteQueue()
+  far.cluster.fabric.break(far.node.id, far.other.id)
+  await expect(far.refuse('leaderUnreachable')).rejects.toThrow('SIM-CAUSE-2')
+})
+
+test.each(['leaderUnreachable', 'leaderChanged'])(
+  'not even the crash of its leader explains a drop for %s',
+  async (cause) => {
+    const { leader, refuse } = await remoteQueue()
+    leader.crash()
+    await expect(refuse(cause, { outcome: 'drop' })).rejects.toThrow('SIM-CAUSE-2')
+  },
+)
+
+test('a planned move explains the rollback of a commit, but no nack', async () => {
+  const { cluster, vhost, other, refuse } = await remoteQueue()
+  await cluster.commit([{ kind: 'moveQueue', uid: vhost.queue('q').uid, node: other.id }])
+  await vhost.expect('the queue has moved', () => vhost.queue('q').leader === other.id)
+  await refuse('leaderChanged', { outcome: 'closeChannel', detail: 'PRECONDITION_FAILED - partial tx completion' })
+  await expect(refuse('leaderChanged')).rejects.toThrow('SIM-CAUSE-2')
 })
 
 test('a disk that hangs for over 10 s explains a failure', async () => {

@@ -46,7 +46,7 @@ const UPGRADE_MS_MAX = 60_000
 export async function withServiceRules<Report extends object>(
   world: World,
   cluster: SimCluster,
-  workload: () => Promise<Report>,
+  workload: (causes: CauseCheck) => Promise<Report>,
 ): Promise<
   Report & AgeReport & SecondEventReport & UpgradeReport & DegradedReport & ClockReport & ShapeReport & CauseReport
 > {
@@ -60,7 +60,8 @@ export async function withServiceRules<Report extends object>(
   const copies = drawCopies(world, cluster)
   const memory = new MemoryAudit(world, cluster)
   const causes = new CauseCheck(world, cluster)
-  const report = await workload()
+  const report = await workload(causes)
+  causes.checkFaultless()
   const age = cluster.age.report(cluster.newestMetadata.appliedIndex)
   cluster.endWorkload()
   await checkOpenConnections(cluster)
@@ -82,7 +83,7 @@ export async function withServiceRules<Report extends object>(
     ...waits,
     ...clocks,
     ...shapes,
-    ...causes.counts,
+    ...causes.report,
     ...cluster.clocks.counts,
     ...cluster.mixedSettings.counts,
   }

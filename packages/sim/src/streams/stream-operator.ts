@@ -166,7 +166,7 @@ export class StreamOperator {
     const position = bytes - 1 - world.random.below(isAtEnd ? Math.min(bytes, END_BYTES) : bytes)
     world.note('corrupt', node.id, file, position)
     this.#cluster.streams.damaged.add(node.id)
-    this.#cluster.choices.hasDamagedDisks = true
+    node.hasCorruptData = true
     directory.rot(file, position)
     this.counts.corrupted += 1
     if (isAtEnd && world.chance(0.7))
@@ -182,7 +182,7 @@ export class StreamOperator {
     if (node.process.isAlive) return // This run has no crashes.
     world.note('lose directory', node.id, record.name)
     this.#cluster.streams.damaged.add(node.id)
-    this.#cluster.choices.hasDamagedDisks = true
+    node.hasCorruptData = true
     node.disk.find('streams')?.lose(String(record.uid))
     this.counts.lostDirectories += 1
   }

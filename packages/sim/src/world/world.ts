@@ -30,8 +30,10 @@ export class World {
   readonly random: SeededRandom
   /** The dormancy counters of each start of each node. */
   readonly dormancyCounts: Readonly<DormancyCounts>[] = []
-  /** Called after each event of `runSettled`, before its check. */
-  onEvent: () => void = () => {}
+  /** Each is called after each event of `runSettled`, before its check. */
+  readonly eventWatchers: (() => void)[] = []
+  /** When the last `skip` has ended. */
+  skippedAtMs = Number.NEGATIVE_INFINITY
   /** Set when only the shared rules remain to be checked. A workload's clients, operators and checks then stop. */
   hasWorkloadEnded = false
   /** Until a data directory is restored from a copy, no node may report that. */
@@ -99,6 +101,7 @@ export class World {
   skip(ms: number): void {
     this.note('skip', ms)
     this.#nowMs += ms
+    this.skippedAtMs = this.#nowMs
   }
 
   /** Notes an event for the failure report. `details` must not change afterwards. */
@@ -122,7 +125,7 @@ export class World {
         await settled(events % EVENT_LOOP_EVENTS === 0)
         events += 1
         this.throwIfAborted()
-        this.onEvent()
+        for (const watcher of this.eventWatchers) watcher()
         check?.()
       }
       if (isDone()) return true

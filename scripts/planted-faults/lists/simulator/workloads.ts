@@ -151,6 +151,22 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', {
     'enqueues-a-replayed-publish-again': ['if (this.#next < this.#firstNew) return false', '', 'REPLAY-2'],
   }),
+  ...onlyIn('unconfirmed', 'packages/broker/src/queues/remote/peers/server/producer-intake.ts', {
+    // As in 0.7.0, only the direct successor accepts the messages that a former leader forwards.
+    'drops-publishes-after-two-moves': [
+      '(flags & PRODUCE_LATE) !== 0 //',
+      '(flags & PRODUCE_LATE) !== 0 || ((flags & PRODUCE_HAD) !== 0 && firstEpoch + 1 < queue.epoch) //',
+      'FORWARD-1',
+      'SIM-CAUSE-2',
+    ],
+  }),
+  ...onlyIn('unconfirmed', 'packages/broker/src/queues/directory/message-dispatcher.ts', {
+    'loses-waiting-publishes-silently': [
+      'if (message.mayWait && this.waiting.mayReturn(target.record)) sorted.addAwaited(target)',
+      'if (message.mayWait) return',
+      'SIM-UNCONFIRMED-1',
+    ],
+  }),
   ...onlyIn('carried', 'packages/broker/src/queues/directory/message-dispatcher.ts', {
     'halves-the-delay': ['delayMs + Math.ceil(passedMs)', 'Math.ceil(delayMs / 2)'],
   }),

@@ -3,22 +3,29 @@
  * because a refusal loses nothing that was confirmed.
  *
  * SIM-CAUSE-1 A cause that is the user's choice needs the setting or the request that chooses it.
- * SIM-CAUSE-2 A cause that is a failure needs a fault at that time, or shortly before. A disk's pause of up to 10 s is none.
+ * SIM-CAUSE-2 A cause that is a failure needs a row of `CAUSE_TABLE`, whose fault lies on the message's path.
  * SIM-CAUSE-3 A cause that is a defence needs a client that the workload has made abusive.
+ * SIM-CAUSE-4 In a workload without faults, no row applies at any time.
  */
-import { assertNever, CAUSES, type Cause, type QueueUid, type RefusalEvent, type RefusedQueue } from '@warren/kernel'
+import {
+  assertNever,
+  CAUSES,
+  type Cause,
+  type QueueUid,
+  type RefusalEvent,
+  type RefusalOutcome,
+  type RefusedQueue,
+} from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
-import { DEFAULT_BROKER_CONFIG } from '@warren/session'
-import type { FailureHistory } from '../../checkers/failure-history.ts'
+import { DEFAULT_BROKER_CONFIG, UNSENT_NACK } from '@warren/session'
 import { vhostOf } from '../../checkers/workload-choices.ts'
 import type { SimBroker } from '../../cluster/sim-broker.ts'
 import type { SimCluster } from '../../cluster/sim-cluster.ts'
-import { watchFailures } from '../../faults/watch-failures.ts'
 import type { World } from '../../world/world.ts'
+import { CAUSE_TABLE, type CauseRow, type RowName } from './cause-table.ts'
+import { FaultRows } from './fault-rows.ts'
 import { ManualSyncWaits } from './manual-sync.ts'
-
-/** After a fault, the replicas need this long to get in sync again, and the last refusals to reach their clients. */
-const RECOVERY_MS = 5_000
+import type { MessageSite } from './message-paths.ts'
 
 /** The causes that a queue's arguments or policy choose. */
 const QUEUE_CHOICES: readonly (readonly [Cause, (settings: QueueSettings) => unknown])[] = [
@@ -32,8 +39,11 @@ const QUEUE_CHOICES: readonly (readonly [Cause, (settings: QueueSettings) => unk
   ['queueDeleted', ({ expiresMs }) => expiresMs],
 ]
 
-/** The results of using a queue that is gone, whether it was deleted, has expired, or was lost in a fault. */
+/** The results of using a queue that is gone, whether it was deleted, has expired, or has ended with its node. */
 const MISSING_QUEUE_CAUSES: readonly Cause[] = ['queueDeleted', 'notFound', 'unroutable']
+
+const QUEUE_IN_TEXT = /queue '([^']+)'/
+const ROLLED_BACK = 'partial tx completion'
 
 /** Most refusals pass the queue's whole record. */
 type RecordedQueue = RefusedQueue & { readonly uid?: QueueUid }
@@ -41,13 +51,18 @@ type RecordedQueue = RefusedQueue & { readonly uid?: QueueUid }
 export interface CauseReport {
   /** The refusals that the nodes have recorded, all of which were justified. */
   readonly refusals: number
+  /** The share of the workload's time in which a row of the table has applied to any path. */
+  readonly excusedPercent: number
+  /** How often each row has explained a refusal or a loss. */
+  readonly [row: `row ${string}`]: number
 }
 
 export class CauseCheck {
-  readonly counts = { refusals: 0 }
+  readonly rows: FaultRows
   readonly #world: World
   readonly #cluster: SimCluster
-  readonly #history: FailureHistory
+  readonly #usedRows: Record<`row ${string}`, number> = {}
+  #refusals = 0
   /** For each cause, the vhosts and the queues whose definitions have chosen it at any time. */
   readonly #defined = new Map<Cause, Set<string>>()
 
@@ -57,8 +72,23 @@ export class CauseCheck {
   constructor(world: World, cluster: SimCluster) {
     this.#world = world
     this.#cluster = cluster
-    this.#history = watchFailures(world, cluster)
+    this.rows = new FaultRows(world, cluster)
     cluster.brokerWatchers.push((host) => this.#observe(host))
+  }
+
+  get report(): CauseReport {
+    return { refusals: this.#refusals, excusedPercent: this.rows.excusedPercent, ...this.#usedRows }
+  }
+
+  /** Call it when the workload has ended. */
+  checkFaultless(): void {
+    const { excusedPercent } = this.rows
+    if (this.#cluster.faults.isFaultless && excusedPercent > 0)
+      this.#world.fail(`SIM-CAUSE-4: a row has applied for ${excusedPercent} % of a workload without faults`)
+  }
+
+  countUse(row: RowName): void {
+    this.#usedRows[`row ${row}`] = (this.#usedRows[`row ${row}`] ?? 0) + 1
   }
 
   #observe(host: SimBroker): void {
@@ -96,7 +126,7 @@ export class CauseCheck {
   #judge(host: SimBroker, event: RefusalEvent): void {
     const { cause, outcome, queue, client, detail } = event
     const facts = { queue: queue?.name, vhost: vhostOf(event), protocol: client?.protocol, user: client?.user, detail }
-    this.counts.refusals += 1
+    this.#refusals += 1
     this.#world.note('refusal', host.id, outcome, cause, facts)
     const problem = this.#problemOf(host, event)
     // The node is in the middle of the refusal, so an exception would leave it in a state that no real node has.
@@ -108,9 +138,13 @@ export class CauseCheck {
     const { group } = CAUSES[event.cause]
     switch (group) {
       case 'choice':
-        return this.#isChosen(host, event) ? undefined : 'SIM-CAUSE-1: the workload has not chosen this refusal'
+        return this.#isChosen(host, event) || this.#hasRow(host, event)
+          ? undefined
+          : 'SIM-CAUSE-1: the workload has not chosen this refusal'
       case 'failure':
-        return this.#hasFault(host, event) ? undefined : 'SIM-CAUSE-2: no fault explains this refusal'
+        return this.#hasRow(host, event) || this.#followsFromChoice(host, event)
+          ? undefined
+          : 'SIM-CAUSE-2: no fault on its path explains this refusal'
       case 'defence':
         return this.#cluster.choices.isAgainstAbusiveClient(event) || isAbandonedInAlarm(event)
           ? undefined
@@ -131,10 +165,6 @@ export class CauseCheck {
     if (cause === 'consumerTimeout' && this.#world.nowMs >= defaultTimeoutMs) return true
     // A leader records the messages of a deleted queue before this check receives the event.
     if (cause === 'queueDeleted' && queue !== undefined && isDeleted(host, queue)) return true
-    // A consumer group cannot tell the gap that a corrupt chunk leaves from one that retention leaves.
-    if (cause === 'streamRetention' && this.#cluster.choices.hasDamagedDisks) return true
-    // The losing side of a partition loses its queues without an event.
-    if (MISSING_QUEUE_CAUSES.includes(cause) && this.#hasFault(host, event)) return true
 
     // A leader applies a new limit before this check receives the event.
     const current = queue?.uid === undefined ? undefined : host.metadata().queueByUid(queue.uid)
@@ -150,23 +180,41 @@ export class CauseCheck {
     return host.isDroppingClients || host.listeners.isClosed || host.metadata().member(host.id)?.isDraining === true
   }
 
-  #hasFault(host: SimBroker, event: RefusalEvent): boolean {
-    // A node learns that it must restart only after the partition has healed, which may be long after the fault.
-    if (event.cause === 'nodeIsolated' && host.broker.stopCause === 'nodeIsolated')
-      return this.#history.had('failure', 0) || this.#history.had('hungDisk', 0)
-
-    const { choices } = this.#cluster
-    const vhost = vhostOf(event)
-    if (vhost !== undefined && choices.faultlessVhosts.has(vhost)) return false
-
-    const sinceMs = this.#world.nowMs - RECOVERY_MS
-    const hadFault = this.#history.had('failure', sinceMs) || this.#history.had('hungDisk', sinceMs)
-    if (event.cause === 'internalError' || event.cause === 'unreported') return false
-    if (event.cause === 'messageDamaged') return choices.hasDamagedDisks
-    const queue: RecordedQueue | undefined = event.queue
-    if (event.cause === 'tooFewReplicas' && this.#manualSync.get(host)?.isChosen(queue?.uid) === true) return true
-    return hadFault
+  #hasRow(host: SimBroker, event: RefusalEvent): boolean {
+    const site = siteOf(host, event)
+    if (site.vhost !== undefined && this.#cluster.choices.faultlessVhosts.has(site.vhost)) return false
+    const row = this.rows.find(event.cause, outcomeOf(event), site)
+    if (row !== undefined) this.countUse(row)
+    return row !== undefined
   }
+
+  /** Whether a policy or an operator's command has the result of a failure. Neither loses a message. */
+  #followsFromChoice(host: SimBroker, event: RefusalEvent): boolean {
+    const { cause } = event
+    const outcome = outcomeOf(event)
+    const queue: RecordedQueue | undefined = event.queue
+    if (cause === 'tooFewReplicas')
+      return outcome === 'nack' && this.#manualSync.get(host)?.isChosen(queue?.uid) === true
+
+    // A planned move redelivers the unacknowledged messages too, and only one commit may settle each.
+    const { causes, outcomes, afterMs }: CauseRow = CAUSE_TABLE.redeliveredInCommit
+    const isRollback =
+      causes.includes(cause) && outcomes.includes(outcome) && event.detail?.includes(ROLLED_BACK) === true
+    return isRollback && this.rows.paths.hasMoved(siteOf(host, event), this.#world.nowMs - afterMs)
+  }
+}
+
+/** A publisher that has left without its confirm must publish again, as after a nack. */
+function outcomeOf({ outcome, detail }: RefusalEvent): RefusalOutcome {
+  return detail === UNSENT_NACK ? 'nack' : outcome
+}
+
+/** An error that closes a channel or connection names its queue only in its text. */
+function siteOf({ id }: SimBroker, event: RefusalEvent): MessageSite {
+  const vhost = vhostOf(event)
+  const name = QUEUE_IN_TEXT.exec(event.detail ?? '')?.[1]
+  const named = vhost === undefined || name === undefined ? undefined : { vhost, name }
+  return { node: id, vhost, queue: event.queue ?? named }
 }
 
 function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {

@@ -47,8 +47,14 @@ export class LeaderMover {
 
   #move(): void {
     if (!this.#isMoving) return
+    const { world, nodes } = this.#vhost
+    const node = world.pick(nodes) // During a workload's faults, no node may be serving.
+    if (node !== undefined) this.#moveTo(node)
+    world.schedule(world.between(0, this.#gapMsMax), () => this.#move())
+  }
+
+  #moveTo(node: SimNode): void {
     const { world, cluster, name } = this.#vhost
-    const node = this.#vhost.pickNode()
     const queues = [...cluster.newestMetadata.queues(name)]
     if (world.chance(0.2))
       cluster.metadata.propose(setDraining(node, cluster.newestMetadata.member(node.id)?.isDraining === false))
@@ -62,12 +68,13 @@ export class LeaderMover {
         else if (!isMoving) cluster.metadata.propose({ kind: 'moveQueue', uid, node: node.id })
       }
     }
-    world.schedule(world.between(0, this.#gapMsMax), () => this.#move())
   }
 
   #delayLanes(): void {
-    const { world, cluster } = this.#vhost
-    cluster.fabric.stalledNode = this.#isMoving && world.chance(0.5) ? this.#vhost.pickNode().id : undefined
+    const { world, cluster, nodes } = this.#vhost
+    // No node is delayed twice in a row, because a long delay would be a fault.
+    const others = nodes.filter(({ id }) => id !== cluster.fabric.stalledNode)
+    cluster.fabric.stalledNode = this.#isMoving && world.chance(0.5) ? world.pick(others)?.id : undefined
     if (this.#isMoving) world.schedule(world.between(1, DELAY_MS_MAX), () => this.#delayLanes())
   }
 }
