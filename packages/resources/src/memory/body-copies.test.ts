@@ -1,3 +1,4 @@
+import { areCollected } from '@warren/fakes/heap'
 import { expect, test } from 'vitest'
 import { BodyCopies } from './body-copies.ts'
 
@@ -9,7 +10,15 @@ test('only equal bodies share a copy', () => {
   const copy = copies.of(BODY)
 
   expect(copies.of(changedAt(0))).toEqual(changedAt(0))
-  expect(copies.of(Buffer.from(BODY))).toBe(copy)
+  expect(copies.of(Buffer.from(BODY)).buffer).toBe(copy.buffer)
+})
+
+test('a copy is shared for as long as a view of it exists', async () => {
+  const copies = new BodyCopies()
+  const view = copies.of(BODY).subarray(10)
+  await areCollected([])
+
+  expect(copies.of(BODY).buffer).toBe(view.buffer)
 })
 
 test.each([
