@@ -23,16 +23,20 @@ function traceOfBuffers(heapMib, laterWatermarkMib = 4096) {
   const program = `
     import { setFlagsFromString } from 'node:v8'
     import { GrowthAllowance } from ${JSON.stringify(new URL('./growth-allowance.ts', import.meta.url))}
+    import { onSharedTick } from ${JSON.stringify(new URL('../shared-tick.ts', import.meta.url))}
     globalThis.heap = Array.from({ length: ${heapMib} }, () => new Array(${MIB / 8}).fill(0.5))
     gc()
     let watermarkMib = 4096
     new GrowthAllowance(() => watermarkMib * ${MIB})
     gc()
     watermarkMib = ${laterWatermarkMib}
-    await new Promise((resolve) => setTimeout(resolve, 1000)) // This timer fires after the next sample.
+    const keepAlive = setInterval(() => {}, 60_000)
+    await new Promise((resolve) => onSharedTick(1000, resolve)) // This job runs after the next sample.
+    clearInterval(keepAlive)
     setFlagsFromString('--trace-incremental-marking')
     globalThis.buffers = Array.from({ length: 75 }, () => Buffer.allocUnsafeSlow(${MIB}))`
-  return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], { encoding: 'utf8' })
+  const options = { encoding: 'utf8', maxBuffer: 64 * MIB }
+  return execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', program], options)
 }
 
 test.runIf(process.versions.v8.startsWith('14.'))("V8's limit for buffers spares a large heap with headroom", () => {

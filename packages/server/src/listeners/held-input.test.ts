@@ -359,7 +359,8 @@ describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
     expect([turnBytesMax, transport.isSocketClosed]).toEqual([262_144, true])
   })
 
-  test.runIf(layer === 'TCP').each([
+  if (layer !== 'TCP') return
+  test.each([
     ['has', 0],
     ['lacks', 2],
   ])('precedes the unread input of a failed socket, while the node %s memory to keep that', async (_, bytes) => {
