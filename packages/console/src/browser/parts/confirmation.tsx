@@ -177,7 +177,8 @@ function Dialog(confirmed: Confirmation & { readonly id: number }): JSX.Element 
             again.
           </Notice>
         ) : null}
-        <div aria-live="polite">
+        {/* A long list scrolls, which must be possible by keyboard. */}
+        <div aria-live="polite" class="effects" tabIndex={lines.length === 0 ? undefined : 0}>
           {isChecking ? <p class="loading">Checking the effects …</p> : null}
           {lines.length === 0 ? null : <TextList lines={lines} look="goes" />}
         </div>
