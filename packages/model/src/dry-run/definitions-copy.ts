@@ -18,8 +18,8 @@ export type QueueSelection = (queue: QueueRecord) => boolean
 
 /**
  * Yields between slices, and returns the state as it was at the first step. Only the vhosts in `filled` have their
- * exchanges, queues, bindings and policies, so a free choice between nodes can differ from the real one. With
- * `selects`, the copy may lack the other queues and their bindings.
+ * exchanges, queues, bindings and policies. With `selects`, the copy may lack the other queues and their bindings. The
+ * nodes' loads, which decide where new replicas go, are those of the whole state at the last step.
  */
 export function* copyDefinitions(
   state: MetadataState,
@@ -59,6 +59,7 @@ export function* copyDefinitions(
       if (count % SLICE_RECORDS === 0) yield
     }
   }
+  copy.copyLoadFrom(state)
   return copy
 }
 

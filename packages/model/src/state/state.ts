@@ -257,6 +257,12 @@ export class MetadataState {
     return this.#leaderCounts.get(node) ?? 0
   }
 
+  /** Lets a copy that lacks queues choose nodes by their real load. */
+  copyLoadFrom(original: MetadataState): void {
+    for (const [node, count] of original.#replicaCounts) this.#replicaCounts.set(node, count)
+    for (const [node, count] of original.#leaderCounts) this.#leaderCounts.set(node, count)
+  }
+
   /** Returns the vhost's own name string. Sharing it saves memory and makes comparisons fast. */
   sharedVhost(vhost: VhostName): VhostName {
     return this.vhosts.get(vhost)?.record.name ?? vhost
