@@ -50,7 +50,7 @@ export async function effectsOfTrial(context: ActionContext, trial: Trial): Prom
   const changes = changedQueues(trial)
   const parts = await Promise.all([
     deletionEffects(context, deletedQueues(metadata, events)),
-    changeEffects(context, changes, trial.metadata),
+    changeEffects(context, changes, trial),
     endedRetentionEffects(context, changes, trial.metadata),
     routingEffects(context, metadata, trial),
     linkEffects(context, trial),

@@ -1,26 +1,26 @@
 /** The effects of new settings on the messages that a queue already has. */
 import { ITEM_US } from '@warren/kernel'
-import { droppingExpiryMs, type Metadata, type QueueRecord, type QueueSettings } from '@warren/model'
+import { droppingExpiryMs, type QueueRecord, type QueueSettings } from '@warren/model'
 import { inSlices } from '../node/activity.ts'
 import type { Place } from '../node/node-control.ts'
 import type { StatisticsJson } from '../node/node-reports.ts'
 import { messagesIn } from '../queues/queue-view.ts'
 import { type FoundEffects, joinedEffects, type MessageEffect, queueObject } from '../registry/effects.ts'
 import { objectText } from '../registry/effects-report.ts'
-import { type DeadLetterRoute, deadLetterRoute, retainedBytesMax } from './dead-letter-route.ts'
+import { type DeadLetterRoute, retainedBytesMax } from './dead-letter-route.ts'
 import { countsOf, unknownCount } from './queue-counts.ts'
 import { type QueueChange, settingTexts } from './setting-texts.ts'
+import type { Trial } from './trial.ts'
 
 export type { QueueChange }
 
 /** Messages that leave a queue, before their fate is known. */
 export type Drop = Omit<MessageEffect, 'object' | 'fate'>
 
-/** `metadata` is the state after the changes, which routes the dead-lettered messages. */
 export async function changeEffects(
   place: Place,
   changes: readonly QueueChange[],
-  metadata: Metadata,
+  trial: Trial,
 ): Promise<FoundEffects> {
   const slices = inSlices()
   const risky: QueueChange[] = []
@@ -28,7 +28,7 @@ export async function changeEffects(
   await slices.each(changes, ITEM_US.queueAnalysis, (change) => {
     if (!dependsOnCounts(change)) return
     risky.push(change)
-    routes.set(change.after.uid, deadLetterRoute(metadata, change.after))
+    routes.set(change.after.uid, trial.deadLetterRoute(change.after))
   })
   const targets = [...routes.values()].flatMap(limitedTargets)
   const counts = await countsOf(place, [...new Set([...risky.map(({ before }) => before), ...targets])])
@@ -53,9 +53,9 @@ export async function changeEffects(
   })
 
   for (const [target, count] of arrivals) {
-    if (count > 0) parts.push(displacedIn(place, metadata, { target, count }, counts.get(target.uid)))
+    if (count > 0) parts.push(displacedIn(place, trial, { target, count }, counts.get(target.uid)))
   }
-  const nameOf = (node: QueueRecord['leader']): string => metadata.member(node)?.name ?? node
+  const nameOf = (node: QueueRecord['leader']): string => trial.metadata.member(node)?.name ?? node
   const notes = await slices.map(changes, ITEM_US.queueAnalysis, (change) => {
     const texts = settingTexts(change, nameOf)
     return texts.length === 0 ? [] : [`${objectText(queueObject(change.before))}: ${texts.join('; ')}.`]
@@ -149,9 +149,9 @@ export function fateOf(
 }
 
 /** `count` arriving messages push the oldest messages out of a target that has a length limit. */
-export function displacedIn(
+function displacedIn(
   place: Place,
-  metadata: Metadata,
+  trial: Trial,
   { target, count: arriving }: { readonly target: QueueRecord; readonly count: number },
   numbers: StatisticsJson | undefined,
 ): FoundEffects {
@@ -161,7 +161,7 @@ export function displacedIn(
   const count = max.bytes < Infinity ? total : Math.max(0, total - max.messages)
   const reason = 'it receives messages beyond its length limit'
   const drop = { count, unacknowledged: 0, at_most: true, reason } as const
-  return fateOf(place, { before: target, after: target }, deadLetterRoute(metadata, target), drop, numbers)
+  return fateOf(place, { before: target, after: target }, trial.deadLetterRoute(target), drop, numbers)
 }
 
 /** The new settings that delete messages without dead-lettering them, each with the state in which it does. */

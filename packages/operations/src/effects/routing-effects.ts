@@ -10,9 +10,10 @@ import type { Trial } from './trial.ts'
 /** `metadata` is the state before the trial. */
 export async function routingEffects(place: Place, metadata: Metadata, trial: Trial): Promise<FoundEffects> {
   const vhosts = [...trial.vhosts]
-  const sources = vhosts.flatMap((vhost) =>
-    [...metadata.queues(vhost)].filter(({ settings }) => settings.deadLetterExchange !== undefined),
-  )
+  const sources = vhosts
+    .flatMap((vhost) => [...trial.metadata.queues(vhost)])
+    .flatMap(({ uid }) => metadata.queueByUid(uid) ?? [])
+    .filter(({ settings }) => settings.deadLetterExchange !== undefined)
   const ofQueues = await inSlices().map(sources, ITEM_US.clientRow, (queue) =>
     lostTarget(place, metadata, trial, queue),
   )
@@ -24,7 +25,7 @@ export async function routingEffects(place: Place, metadata: Metadata, trial: Tr
 
 function lostTarget(place: Place, metadata: Metadata, trial: Trial, before: QueueRecord): readonly ObjectEffect[] {
   const after = trial.metadata.queueByUid(before.uid)
-  if (after === undefined || deadLetterRoute(trial.metadata, after).kind !== 'none') return []
+  if (after === undefined || trial.deadLetterRoute(after).kind !== 'none') return []
   if (deadLetterRoute(metadata, before).kind === 'none') return []
 
   const { deadLetterExchange: exchange, keepsUnroutable } = after.settings

@@ -1,7 +1,9 @@
 /** Lets a trial copy only the queues that its command concerns, so that its cost does not grow with the vhost. */
+import type { ExchangeName, VhostName } from '@warren/kernel'
 import {
   type Command,
   compilePolicyPattern,
+  type ExchangeRecord,
   type Metadata,
   type MetadataEvent,
   type QueueRecord,
@@ -26,6 +28,7 @@ export function concernedQueues(
 
 function changedBy(command: Command): QueueSelection | undefined {
   if (command.kind === 'deleteQueue') return ({ name }) => name === command.name
+  if (command.kind === 'changeQueue') return ({ uid, name }) => uid === command.uid || name === command.name
   const hasPolicy =
     (name: string): QueueSelection =>
     ({ policy, operatorPolicy }) =>
@@ -40,18 +43,44 @@ function changedBy(command: Command): QueueSelection | undefined {
 
 /**
  * False if the effects depend on queues that a partial copy may lack: an auto-delete exchange may have other bindings,
- * and dead-lettered messages may have other sources and targets. `remaining` are the copy's queues after the `events`.
+ * and a changed route of dead-lettered messages may have other sources and targets. `copy` is the state after `events`.
  */
-export function staysWithinQueues(
-  metadata: Metadata,
-  remaining: readonly QueueRecord[],
-  events: readonly MetadataEvent[],
-): boolean {
-  if (remaining.some(({ settings }) => settings.deadLetterExchange !== undefined)) return false
+export function staysWithinQueues(metadata: Metadata, copy: Metadata, events: readonly MetadataEvent[]): boolean {
   const isDeadLetterTarget = deadLetterTargets(metadata)
+  const isNamedAsTarget = ({ vhost, name, former }: QueueRecord): boolean =>
+    [metadata, copy].some((state) =>
+      [name, ...(former?.names ?? [])].some((each) => state.deadLetterTargets(vhost)?.queues.has(each)),
+    )
+  const onRoutes = new Map<VhostName, ReadonlySet<string>>()
+  const mayGetDeadLetters = ({ vhost, name }: ExchangeRecord): boolean =>
+    onRoutes.getOrInsertComputed(vhost, () => deadLetterExchanges(metadata, copy, vhost)).has(name)
+
   return events.every((event) => {
     if (event.kind === 'queueDeleted') return !isDeadLetterTarget(event.queue)
-    if (event.kind === 'exchangeChanged') return event.exchange.alternateExchange === event.before.alternateExchange
+    if (event.kind === 'queueChanged') {
+      const { before, queue } = event
+      const hasSameNames = before.name === queue.name && before.former?.names.length === queue.former?.names.length
+      return hasSameNames || !(isNamedAsTarget(before) || isNamedAsTarget(queue))
+    }
+    if (event.kind === 'exchangeChanged')
+      return event.exchange.alternateExchange === event.before.alternateExchange || !mayGetDeadLetters(event.exchange)
     return event.kind !== 'exchangeDeleted'
   })
+}
+
+/** The exchanges through which a dead-lettered message may pass, before or after the command. */
+function deadLetterExchanges(metadata: Metadata, copy: Metadata, vhost: VhostName): ReadonlySet<string> {
+  const states = [metadata, copy]
+  const reached = new Set(states.flatMap((state) => [...(state.deadLetterTargets(vhost)?.exchanges.keys() ?? [])]))
+  // The copy has all bindings between exchanges.
+  const bindings = [...copy.bindings(vhost)].filter(({ destination }) => destination.kind === 'exchange')
+  const bySource = Map.groupBy(bindings, ({ source }): string => source)
+  for (const name of reached) {
+    for (const { destination } of bySource.get(name) ?? []) reached.add(destination.name)
+    for (const state of states) {
+      const alternate = state.exchange(vhost, name as ExchangeName)?.alternateExchange // Only looked up.
+      if (alternate !== undefined) reached.add(alternate)
+    }
+  }
+  return reached
 }

@@ -7,10 +7,12 @@ import {
   disabledFlagOf,
   type Metadata,
   type MetadataEvent,
+  type QueueRecord,
   type QueueSelection,
   validateCommand,
 } from '@warren/model'
 import { nextSlice } from '../node/activity.ts'
+import { type DeadLetterRoute, deadLetterRoute } from './dead-letter-route.ts'
 import { concernedQueues, staysWithinQueues } from './trial-scope.ts'
 
 /** A policy is applied to this many queues in about a millisecond. */
@@ -21,11 +23,18 @@ export class Trial {
   readonly metadata: Metadata
   readonly vhosts: ReadonlySet<VhostName>
   readonly events: MetadataEvent[] = []
+  /** The original, if the copy lacks some queues. The commands must then leave the routes of dead letters unchanged. */
+  readonly #original: Metadata | undefined
   #last: Promise<unknown> = Promise.resolve()
 
-  private constructor(metadata: Metadata, vhosts: ReadonlySet<VhostName>) {
+  private constructor(metadata: Metadata, vhosts: ReadonlySet<VhostName>, original: Metadata | undefined) {
     this.metadata = metadata
     this.vhosts = vhosts
+    this.#original = original
+  }
+
+  get isPartial(): boolean {
+    return this.#original !== undefined
   }
 
   /** With `selects`, the copy may lack the other queues. */
@@ -34,9 +43,21 @@ export class Trial {
     const copying = metadata.copyDefinitions(filled, selects)
     for (;;) {
       const step = copying.next()
-      if (step.done === true) return new Trial(step.value, filled)
+      if (step.done === true) {
+        const lacksQueues = (vhost: VhostName): boolean =>
+          step.value.clientQueueCountIn(vhost) !== metadata.clientQueueCountIn(vhost)
+        const isPartial = selects !== undefined && filled.values().some(lacksQueues)
+        return new Trial(step.value, filled, isPartial ? metadata : undefined)
+      }
       await nextSlice()
     }
+  }
+
+  /** Where the queue's dead-lettered messages go after the commands. */
+  deadLetterRoute(queue: QueueRecord): DeadLetterRoute {
+    const route = deadLetterRoute(this.#original ?? this.metadata, queue)
+    if (route.kind !== 'certain') return route
+    return { ...route, targets: route.targets.map((target) => this.metadata.queueByUid(target.uid) ?? target) }
   }
 
   /** Stands in for `app.propose`. Concurrent calls are applied in their order. */
@@ -72,13 +93,9 @@ export async function tryCommands(
   only?: QueueSelection,
 ): Promise<Result<Trial, DomainError>> {
   const vhosts = commands.flatMap((command) => vhostOf(metadata, command) ?? [])
-  const queuesOf = (state: Metadata) => vhosts.flatMap((vhost) => [...state.queues(vhost)])
-  const selects = concernedQueues(metadata, commands, only)
-  const trial = await Trial.open(metadata, vhosts, selects)
-  const countIn = (state: Metadata) => vhosts.reduce((sum, vhost) => sum + state.clientQueueCountIn(vhost), 0)
-  const isWhole = selects === undefined || countIn(trial.metadata) === countIn(metadata)
+  const trial = await Trial.open(metadata, vhosts, concernedQueues(metadata, commands, only))
   const tried = await applyAll(trial, commands)
-  if (isWhole || !tried.ok || staysWithinQueues(metadata, queuesOf(trial.metadata), trial.events)) return tried
+  if (!trial.isPartial || !tried.ok || staysWithinQueues(metadata, trial.metadata, trial.events)) return tried
   return applyAll(await Trial.open(metadata, vhosts), commands)
 }
 
