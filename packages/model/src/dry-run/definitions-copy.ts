@@ -1,11 +1,8 @@
 /** Copies the definitions, so that a dry run can apply any command about them. Records are immutable, and so shared. */
-import type { VhostName } from '@warren/kernel'
+import type { QueueName, VhostName } from '@warren/kernel'
 import { exchangeBytes } from '../memory/definition-bytes.ts'
-import type { QueueNode } from '../routing/graph/node.ts'
 import { VhostTopology } from '../routing/topology.ts'
-import { isReservedName, SERVER_NAMED_PREFIX } from '../schema/names.ts'
 import { LIMITS_NAME, VHOST_LIMITS } from '../schema/parameters.ts'
-import type { QueueRecord } from '../schema/record.ts'
 import { Change } from '../state/change.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
 import { copyOfMembers } from './dry-run.ts'
@@ -13,8 +10,8 @@ import { copyOfMembers } from './dry-run.ts'
 /** Copying this many records takes about a millisecond. */
 const SLICE_RECORDS = 256
 
-/** True for the queues that a partial copy must have. */
-export type QueueSelection = (queue: QueueRecord) => boolean
+/** The names of the queues that a partial copy must have. */
+export type QueueSelection = ReadonlySet<string>
 
 /**
  * Yields between slices, and returns the state as it was at the first step. Only the vhosts in `filled` have their
@@ -39,7 +36,8 @@ export function* copyDefinitions(
     copy.vhosts.set(vhost, topology)
     if (!filled.has(vhost)) continue
     const isLimited = state.parameters.has(parameterKey({ component: VHOST_LIMITS, vhost, name: LIMITS_NAME }))
-    const queues = selectedQueues(original, isLimited ? undefined : selects) // `max-queues` counts all of them.
+    const names = isLimited ? undefined : (selects as ReadonlySet<QueueName> | undefined) // `max-queues` counts all.
+    const queues = names === undefined ? [...original.queues.values()] : original.selectQueues(names)
     steps.push(
       each(state.policies.get(vhost)?.records() ?? [], (policy) => filling.putPolicy(policy)),
       each(state.operatorPolicies.get(vhost)?.records() ?? [], (policy) => filling.putOperatorPolicy(policy)),
@@ -61,15 +59,6 @@ export function* copyDefinitions(
   }
   copy.copyLoadFrom(state)
   return copy
-}
-
-/** A command can reach the broker's own queues, and renamed ones, without their present names. */
-function selectedQueues({ queues }: VhostTopology, selects: QueueSelection | undefined): readonly QueueNode[] {
-  if (selects === undefined) return [...queues.values()]
-  const isBrokers = (name: string): boolean => isReservedName(name) && !name.startsWith(SERVER_NAMED_PREFIX)
-  return [...queues.values()].filter(
-    ({ known }) => selects(known) || known.former !== undefined || isBrokers(known.name),
-  )
 }
 
 function recordsOf<Item>(nodes: Iterable<{ readonly record: Item }>): readonly Item[] {

@@ -6,7 +6,14 @@
 
 import { assertNever, type ExchangeName, type QueueName } from '@warren/kernel'
 import { routingType } from '../arguments/exchange-arguments.ts'
-import { delayQueueName, historyQueueName, roleOf, transactionQueueName } from '../schema/names.ts'
+import {
+  delayQueueName,
+  historyQueueName,
+  isReservedName,
+  roleOf,
+  SERVER_NAMED_PREFIX,
+  transactionQueueName,
+} from '../schema/names.ts'
 import type { BindingDestination, BindingRecord, ExchangeRecord, QueueRecord, VhostRecord } from '../schema/record.ts'
 import { DeadLetterTargets } from './dead-letter-targets.ts'
 import { BindingNode, ExchangeNode, type Matcher, QueueNode, type RouteTarget } from './graph/node.ts'
@@ -34,6 +41,8 @@ export class VhostTopology {
   readonly deadLetterTargets = new DeadLetterTargets()
   /** The renamed queues, by their former names. */
   readonly #renamed = new Map<QueueName, QueueNode>()
+  /** The queues whose names the broker derives from those of other objects. */
+  readonly #derived = new Set<QueueNode>()
   readonly #counter: RoutingCounter
   #version: number
   #internalQueueCount = 0
@@ -52,6 +61,16 @@ export class VhostTopology {
   /** Hot path. Finds a queue by its current or a former name. */
   queue(name: QueueName): QueueNode | undefined {
     return this.queues.get(name) ?? this.#renamed.get(name)
+  }
+
+  /** In order of creation. Includes the queues that a command can reach without their present names. */
+  selectQueues(names: Iterable<QueueName>): readonly QueueNode[] {
+    const selected = new Set([...this.#derived, ...this.#renamed.values()])
+    for (const name of names) {
+      const node = this.queues.get(name)
+      if (node !== undefined) selected.add(node)
+    }
+    return [...selected].sort((one, other) => one.known.uid - other.known.uid)
   }
 
   target(destination: BindingDestination): RouteTarget | undefined {
@@ -93,6 +112,7 @@ export class VhostTopology {
   addQueue(record: QueueRecord): QueueNode {
     const node = new QueueNode(record)
     if (roleOf(record.name).isInternal) this.#internalQueueCount += 1
+    if (isReservedName(record.name) && !record.name.startsWith(SERVER_NAMED_PREFIX)) this.#derived.add(node)
     this.deadLetterTargets.count(record.settings, 1)
     this.queues.set(record.name, node)
     for (const name of record.former?.names ?? []) this.#renamed.set(name, node)
@@ -134,6 +154,7 @@ export class VhostTopology {
   /** The queue's bindings must have been removed. */
   removeQueue(node: QueueNode): void {
     if (roleOf(node.record.name).isInternal) this.#internalQueueCount -= 1
+    this.#derived.delete(node)
     this.deadLetterTargets.count(node.known.settings, -1)
     this.queues.delete(node.record.name)
     for (const name of node.record.former?.names ?? []) this.#renamed.delete(name)

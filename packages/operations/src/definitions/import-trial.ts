@@ -152,8 +152,7 @@ function namedQueues(files: readonly DefinitionsFile[]): QueueSelection | undefi
   const queues = itemsOf('queues')
   if (itemsOf('parameters').length > 0 || queues.some((item) => 'former' in item)) return undefined
   const given = [...queues.map(({ name }) => name), ...itemsOf('bindings').map(({ destination }) => destination)]
-  const names = new Set(given.filter((name) => typeof name === 'string').map(stripLineBreaks))
-  return ({ name }) => names.has(name)
+  return new Set(given.filter((name) => typeof name === 'string').map(stripLineBreaks))
 }
 
 function mayLackInternalExchange(document: JsonObject, { cause }: ImportError): boolean {

@@ -26,7 +26,8 @@ export function deadLetterRoute(metadata: Metadata, queue: QueueRecord): DeadLet
     metadata.router.routeInternally(queue.vhost, exchange, key, noHeaders, found)
     return found.filter(({ uid }) => uid !== queue.uid) // A message that returns to its queue is dropped as a cycle.
   })
-  if (routes.every((targets) => targets.length > 0)) return { kind: 'certain', targets: [...new Set(routes.flat())] }
+  if (routes.every((targets) => targets.length > 0))
+    return { kind: 'certain', targets: [...new Set(routes.flat())].sort((one, other) => one.uid - other.uid) }
   const isDecided = fixedKey !== undefined && !readsHeaders
   return { kind: isDecided || !leadsToQueue(metadata, queue, exchange) ? 'none' : 'perMessage' }
 }

@@ -19,26 +19,22 @@ export function concernedQueues(
   only?: QueueSelection,
 ): QueueSelection | undefined {
   const [command] = commands
-  const isChanged = command === undefined || commands.length > 1 ? undefined : (only ?? changedBy(command))
-  if (isChanged === undefined) return undefined
+  const changed = command === undefined || commands.length > 1 ? undefined : (only ?? changedBy(metadata, command))
+  if (changed === undefined) return undefined
   // A federated queue that the copy lacked would appear to lose its link.
-  const federated = new Set<string>(Array.from(linkSubjectsOf(metadata), ({ name }) => name))
-  return (queue) => isChanged(queue) || federated.has(queue.name)
+  return new Set([...changed, ...Array.from(linkSubjectsOf(metadata), ({ name }) => name)])
 }
 
-function changedBy(command: Command): QueueSelection | undefined {
-  if (command.kind === 'deleteQueue') return ({ name }) => name === command.name
-  if (command.kind === 'changeQueue') return ({ uid, name }) => uid === command.uid || name === command.name
-  const hasPolicy =
-    (name: string): QueueSelection =>
-    ({ policy, operatorPolicy }) =>
-      policy === name || operatorPolicy === name
-  if (command.kind === 'clearPolicy' || command.kind === 'clearOperatorPolicy') return hasPolicy(command.name)
-  if (command.kind !== 'setPolicy' && command.kind !== 'setOperatorPolicy') return undefined
+function changedBy(metadata: Metadata, command: Command): Iterable<string> | undefined {
+  if (command.kind === 'deleteQueue') return [command.name]
+  if (command.kind === 'changeQueue') return [command.name, metadata.queueByUid(command.uid)?.name ?? command.name]
+  const isSet = command.kind === 'setPolicy' || command.kind === 'setOperatorPolicy'
+  if (!isSet && command.kind !== 'clearPolicy' && command.kind !== 'clearOperatorPolicy') return undefined
 
-  const pattern = compilePolicyPattern(command.pattern)
-  const hadPolicy = hasPolicy(command.name)
-  return (queue) => hadPolicy(queue) || (pattern.ok && pattern.value.matches(queue.name))
+  const pattern = isSet ? compilePolicyPattern(command.pattern) : undefined
+  const isChanged = ({ name, policy, operatorPolicy }: QueueRecord): boolean =>
+    policy === command.name || operatorPolicy === command.name || (pattern?.ok === true && pattern.value.matches(name))
+  return [...metadata.queues(command.vhost)].filter(isChanged).map(({ name }) => name)
 }
 
 /**

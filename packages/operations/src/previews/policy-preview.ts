@@ -133,8 +133,8 @@ async function policyEffects(
   const groups = Map.groupBy([...queues, ...exchanges], isChanged)
   const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
-  const shownUids = new Set(shown.flatMap((one) => ('after' in one ? [one.before.uid] : [])))
-  const found = await effectsOfCommands(place, [command], ({ uid }) => shownUids.has(uid))
+  const shownQueues = new Set(shown.flatMap((one) => ('after' in one ? [one.before.name] : [])))
+  const found = await effectsOfCommands(place, [command], shownQueues)
   if (!found.ok) return found
   const textsOf = previewTexts(metadata, found.value)
   const queueEffect = (queue: PreviewedQueue): PolicyEffect => {
