@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Scheduler } from '@warren/kernel'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { NODE_TIMERS } from '../node-clock.ts'
 import { awaitHello, HandshakeQueue } from './handshake-queue.ts'
 
@@ -51,14 +51,91 @@ test('a client that stays without a word is sent away', async () => {
   await closed
 })
 
-test('of many that speak up together one is begun in each turn', async () => {
-  const begun: number[] = []
-  const queue = new HandshakeQueue(new Scheduler(NODE_TIMERS), (item: number) => begun.push(item))
-  for (let item = 0; item < 10; item += 1) queue.add(item)
+/** Accepted sockets whose clients have sent their number, as `awaitHello` leaves them. */
+async function withHellos(count: number) {
+  const pairs = []
+  for (let number = 0; number < count; number += 1) {
+    const [client, accepted] = await arrived()
+    client.write(String(number))
+    await outcomeOf(accepted, 60_000)
+    for (const socket of [client, accepted]) onTestFinished(() => void socket.destroy())
+    pairs.push({ client, accepted })
+  }
+  return pairs
+}
+
+/** A queue that begins a handshake only in `beginAll`, which returns the input of each socket. */
+function steppedQueue() {
+  const clock = { ms: 0, nowMs: () => clock.ms }
+  const [steps, begun] = [[], []]
+  const scheduler = { defer: (_, step) => steps.push(step), charge() {} }
+  const queue = new HandshakeQueue(scheduler, (socket) => begun.push(String(socket.read())), clock)
+  const beginAll = () => {
+    while (steps.length > 0) steps.shift()()
+    return begun
+  }
+  return { queue, clock, beginAll }
+}
+
+test('one handshake begins in each turn', async () => {
+  const begun = []
+  const queue = new HandshakeQueue(new Scheduler(NODE_TIMERS), (socket) => begun.push(socket))
+  for (const { accepted } of await withHellos(5)) queue.add(accepted)
   const sizes: number[] = []
-  while (begun.length < 10) {
+  while (begun.length < 5) {
     await nextTurn()
     sizes.push(begun.length)
   }
-  expect(sizes).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])
+  expect(sizes).toEqual([1, 2, 3, 4, 5])
+})
+
+test.each([
+  [100, ['0', '1', '2']],
+  [101, ['2', '1', '0']],
+])('after a wait of %i ms, the handshakes begin in the order %j (HANDSHAKE-2)', async (waitMs, order) => {
+  const { queue, clock, beginAll } = steppedQueue()
+  for (const { accepted } of await withHellos(3)) queue.add(accepted)
+  await nextTurn()
+  clock.ms = waitMs
+
+  expect(beginAll()).toEqual(order)
+})
+
+test.each([
+  [0, 'destroy'],
+  [1, 'destroy'],
+  [1, 'resetAndDestroy'],
+  [2, 'destroy'],
+])('client %i of three is skipped after its %s (HANDSHAKE-1)', async (gone, close) => {
+  const { queue, beginAll } = steppedQueue()
+  const pairs = await withHellos(3)
+  for (const { accepted } of pairs) queue.add(accepted.on('error', () => {}))
+
+  pairs[gone].client[close]()
+  await new Promise((closed) => pairs[gone].accepted.on('close', closed))
+
+  expect(beginAll()).toEqual(['0', '1', '2'].toSpliced(gone, 1))
+})
+
+test('a hello that arrives in parts while it waits stays whole', async () => {
+  const { queue, beginAll } = steppedQueue()
+  const [{ client, accepted }] = await withHellos(1)
+  queue.add(accepted)
+
+  client.write('rest')
+  await expect.poll(() => accepted.bytesRead).toBe(5)
+
+  expect(beginAll()).toEqual(['0rest'])
+})
+
+test('a client that floods its socket is not read while it waits', async () => {
+  const { queue } = steppedQueue()
+  const [{ client, accepted }] = await withHellos(1)
+  queue.add(accepted)
+
+  client.on('error', () => {}).write(Buffer.alloc(4_000_000))
+  await once(accepted, 'pause')
+  for (let turn = 0; turn < 100; turn += 1) await nextTurn()
+
+  expect(accepted.bytesRead).toBeLessThan(300_000)
 })

@@ -5,7 +5,8 @@
  */
 import type { Socket } from 'node:net'
 import type { Server as TlsServer } from 'node:tls'
-import { type Log, type Scheduler, UNITS_PER_MS, WorkSource } from '@warren/kernel'
+import { type Clock, type Log, type Scheduler, UNITS_PER_MS, WorkSource } from '@warren/kernel'
+import { NODE_CLOCK } from '../node-clock.ts'
 
 /**
  * Waits for the client's first bytes and leaves them unread. `onClose` means that it disconnected or timed out without
@@ -30,26 +31,111 @@ export function awaitHello(
 
 /**
  * Node computes a handshake after the call that begins it, so the scheduler cannot time it. Its signature and key
- * exchange take about half a millisecond.
+ * exchange take about half a millisecond. This charge begins one handshake in each turn. The later steps of a handshake
+ * are ordinary input, so the node finishes handshakes as fast as it begins them.
  */
 const HANDSHAKE_UNITS = UNITS_PER_MS / 2
+/** Far below the connect timeout of any client library. */
+const OVERLOAD_WAIT_MS = 100
+/** Twice the largest TLS record. A client sends nothing after its hello, so no more is read while it waits. */
+const HELLO_BYTES_MAX = 32_768
 
-/** The handshakes of one listener get one share of the node's thread, like a vhost. */
-export class HandshakeQueue<Item> {
+/** An element of a doubly linked list, because a client can leave from any place. */
+interface Waiting {
+  readonly socket: Socket
+  readonly sinceMs: number
+  readonly stopWatching: () => void
+  older: Waiting | undefined
+  newer: Waiting | undefined
+}
+
+/**
+ * The handshakes of one listener get one share of the node's thread, like a vhost.
+ *
+ * HANDSHAKE-1 No handshake begins for a client that has closed its socket.
+ * HANDSHAKE-2 While the oldest client has waited longer than `OVERLOAD_WAIT_MS`, the newest is served. In the order of
+ * arrival, each handshake of an overloaded listener would begin just before its client gives up.
+ */
+export class HandshakeQueue {
   readonly #scheduler: Scheduler
   readonly #work = new WorkSource('broker', 'TLS handshakes')
-  readonly #begin: (item: Item) => void
+  readonly #begin: (socket: Socket) => void
+  readonly #clock: Pick<Clock, 'nowMs'>
+  #oldest: Waiting | undefined = undefined
+  #newest: Waiting | undefined = undefined
+  #isScheduled = false
 
-  constructor(scheduler: Scheduler, begin: (item: Item) => void) {
+  constructor(scheduler: Scheduler, begin: (socket: Socket) => void, clock: Pick<Clock, 'nowMs'> = NODE_CLOCK) {
     this.#scheduler = scheduler
     this.#begin = begin
+    this.#clock = clock
   }
 
-  add(item: Item): void {
+  /** `socket` is paused, and has unread input. */
+  add(socket: Socket): void {
+    const waiting: Waiting = {
+      socket,
+      sinceMs: this.#clock.nowMs(),
+      stopWatching: watchForEnd(socket, () => this.#remove(waiting)),
+      older: this.#newest,
+      newer: undefined,
+    }
+    if (this.#newest === undefined) this.#oldest = waiting
+    else this.#newest.newer = waiting
+    this.#newest = waiting
+    this.#schedule()
+  }
+
+  #remove({ older, newer }: Waiting): void {
+    if (older === undefined) this.#oldest = newer
+    else older.newer = newer
+    if (newer === undefined) this.#newest = older
+    else newer.older = older
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled || this.#oldest === undefined) return
+    this.#isScheduled = true
     this.#scheduler.defer(this.#work, () => {
-      this.#scheduler.charge(HANDSHAKE_UNITS)
-      this.#begin(item)
+      this.#isScheduled = false
+      this.#beginNext()
+      this.#schedule()
     })
+  }
+
+  #beginNext(): void {
+    if (this.#oldest === undefined || this.#newest === undefined) return
+    const isOverloaded = this.#clock.nowMs() - this.#oldest.sinceMs > OVERLOAD_WAIT_MS
+    const next = isOverloaded ? this.#newest : this.#oldest
+    this.#remove(next)
+    next.stopWatching()
+    if (next.socket.destroyed) return
+    this.#scheduler.charge(HANDSHAKE_UNITS)
+    this.#begin(next.socket)
+  }
+}
+
+/**
+ * Closes the socket and calls `onEnd` once when its client has gone. Node.js reports the end of a socket only after all
+ * of its input, so the socket is read meanwhile. The returned function pauses it, and puts that input back.
+ */
+function watchForEnd(socket: Socket, onEnd: () => void): () => void {
+  const chunks: Buffer[] = []
+  let bytes = 0
+  const keep = (chunk: Buffer): void => {
+    chunks.push(chunk)
+    bytes += chunk.length
+    if (bytes >= HELLO_BYTES_MAX) socket.pause()
+  }
+  const removeListeners = (): Socket => socket.off('data', keep).off('end', end).off('close', end)
+  const end = (): void => {
+    removeListeners().destroy()
+    onEnd()
+  }
+  socket.on('data', keep).on('end', end).on('close', end).resume()
+  return () => {
+    removeListeners().pause()
+    if (bytes > 0) socket.unshift(Buffer.concat(chunks))
   }
 }
 
@@ -60,7 +146,6 @@ export class HandshakeQueue<Item> {
 export function queueHandshakes(server: TlsServer, scheduler: Scheduler, timeoutMs: number, log: Log): void {
   const listeners = server.listeners('connection')
   const queue = new HandshakeQueue(scheduler, (socket: Socket) => {
-    if (socket.destroyed) return
     for (const listener of listeners) Reflect.apply(listener, server, [socket])
   })
   server.removeAllListeners('connection')

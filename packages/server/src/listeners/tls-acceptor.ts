@@ -37,7 +37,7 @@ export class TlsAcceptor {
   readonly #log: Log
   readonly #unguard: () => void
   readonly #acceptedClients = new WeakMap<Socket, AcceptedClient>()
-  readonly #handshakes: HandshakeQueue<Socket>
+  readonly #handshakes: HandshakeQueue
 
   /** `secured` is called after the handshake, once any required client certificate has been verified. */
   constructor(
@@ -48,9 +48,7 @@ export class TlsAcceptor {
     this.#handshakeMs = handshakeMs
     this.#log = log
     this.#server = createServer(guardedOptions(keeper, handshakeMs))
-    this.#handshakes = new HandshakeQueue(scheduler, (accepted) => {
-      if (!accepted.destroyed) this.#server.emit('connection', accepted)
-    })
+    this.#handshakes = new HandshakeQueue(scheduler, (accepted) => this.#server.emit('connection', accepted))
     this.#unguard = guardTls(
       this.#server,
       keeper,
