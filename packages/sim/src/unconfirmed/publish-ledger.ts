@@ -15,7 +15,7 @@ import type { World } from '../world/world.ts'
 /** A message is on its way until nothing has delayed its path for this long. A waiting one is retried every second. */
 const ARRIVAL_MS = 2_000
 const DELAYING: Pick<CauseRow, 'faults' | 'on' | 'afterMs'> = {
-  faults: [...OUTAGES, 'laneBreak', 'catchUp', 'fullDisk'],
+  faults: [...OUTAGES, 'laneBreak', 'queueDown', 'catchUp', 'fullDisk'],
   on: ['node', 'replicas', 'majority'],
   afterMs: 0,
 }

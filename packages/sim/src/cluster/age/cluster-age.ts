@@ -1,5 +1,6 @@
 /** Applies the age that a seed has drawn to the nodes of a cluster. A cluster of a scripted test stays young. */
 import { EPOCH_INDEXES, type NodeId, present } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { CoreOptions } from '@warren/server/lifecycle'
 import type { World } from '../../world/world.ts'
 import { type AgePlan, drawAge, hasPassedRaftLimit, YOUNG } from './age-plan.ts'
@@ -22,6 +23,8 @@ export class ClusterAge {
    * hour without a metadata quorum, so only a workload whose faults stand for such outages sets this.
    */
   mayRefusePublishes = false
+  /** Only with `mayRefusePublishes`. The queue is about to run out of indexes. */
+  onLimitReached: (queue: QueueRecord) => void = () => {}
   readonly #world: World
   readonly #hosts = new Map<NodeId, AgingNode>()
   #skippedIndexes = 0
@@ -48,7 +51,10 @@ export class ClusterAge {
     ageQueues(this.#world, host, {
       hosts: this.#hosts,
       mayRefusePublishes: this.mayRefusePublishes,
-      onSkipped: (indexes) => (this.#skippedIndexes += indexes),
+      onSkipped: (indexes, queue, isAtLimit) => {
+        this.#skippedIndexes += indexes
+        if (isAtLimit) this.onLimitReached(queue)
+      },
     })
   }
 

@@ -4,7 +4,7 @@
  */
 import { handleOf, INDEX_MARGIN, type QueueDirectory } from '@warren/broker'
 import { EPOCH_INDEXES, type LogIndex, type NodeId, type QueueUid } from '@warren/kernel'
-import { lastRangeOf, type Metadata, rangeOf } from '@warren/model'
+import { lastRangeOf, type Metadata, type QueueRecord, rangeOf } from '@warren/model'
 import type { World } from '../../world/world.ts'
 import { drawScale } from './age-plan.ts'
 
@@ -31,7 +31,8 @@ interface AgingOptions {
   readonly hosts: ReadonlyMap<NodeId, AgingNode>
   /** See `ClusterAge.mayRefusePublishes`. */
   readonly mayRefusePublishes: boolean
-  onSkipped(indexes: number): void
+  /** `isAtLimit`: the queue's next messages use up the indexes that it has reserved. */
+  onSkipped(indexes: number, queue: QueueRecord, isAtLimit: boolean): void
 }
 
 export function ageQueues(world: World, host: AgingNode, { hosts, mayRefusePublishes, onSkipped }: AgingOptions): void {
@@ -51,7 +52,7 @@ export function ageQueues(world: World, host: AgingNode, { hosts, mayRefusePubli
       const next = lastIndex + stepIndexes < limit ? lastIndex + stepIndexes : lastStep
       world.note('queue aged', host.id, queue.record.name, next)
       skipTo(queue, next as LogIndex)
-      onSkipped(next - lastIndex)
+      onSkipped(next - lastIndex, queue.record, mayRefusePublishes && next === lastStep)
     }
   })
 }

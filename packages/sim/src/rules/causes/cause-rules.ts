@@ -23,8 +23,8 @@ import type { SimBroker } from '../../cluster/sim-broker.ts'
 import type { SimCluster } from '../../cluster/sim-cluster.ts'
 import type { World } from '../../world/world.ts'
 import { CAUSE_TABLE, type CauseRow, type RowName } from './cause-table.ts'
+import { ChosenMinimums } from './chosen-minimums.ts'
 import { FaultRows } from './fault-rows.ts'
-import { ManualSyncWaits } from './manual-sync.ts'
 import type { MessageSite } from './message-paths.ts'
 
 /** The causes that a queue's arguments or policy choose. */
@@ -65,13 +65,13 @@ export class CauseCheck {
   #refusals = 0
   /** For each cause, the vhosts and the queues whose definitions have chosen it at any time. */
   readonly #defined = new Map<Cause, Set<string>>()
-
-  readonly #manualSync = new WeakMap<SimBroker, ManualSyncWaits>()
+  readonly #minimums: ChosenMinimums
 
   /** Create it before the cluster forms. */
   constructor(world: World, cluster: SimCluster) {
     this.#world = world
     this.#cluster = cluster
+    this.#minimums = new ChosenMinimums(world)
     this.rows = new FaultRows(world, cluster)
     cluster.brokerWatchers.push((host) => this.#observe(host))
   }
@@ -96,13 +96,12 @@ export class CauseCheck {
       for (const queue of host.metadata().queues()) this.#readSettings(queue)
     }
     readAllQueues()
-    const manualSync = new ManualSyncWaits(() => host.metadata())
-    this.#manualSync.set(host, manualSync)
     host.service.onRestored(readAllQueues)
     host.service.onEvents((events) => {
       for (const event of events) {
         if (event.kind === 'queueDeclared' || event.kind === 'queueChanged') this.#readSettings(event.queue)
-        if (event.kind === 'queueChanged') manualSync.queueChanged(event.before, event.queue)
+        if (event.kind === 'queueDeclared') this.#minimums.queueChanged(host.metadata(), undefined, event.queue)
+        if (event.kind === 'queueChanged') this.#minimums.queueChanged(host.metadata(), event.before, event.queue)
         if (event.kind === 'queueDeleted') this.#removed(event.queue)
         if (event.kind === 'queueChanged' && event.before.name !== event.queue.name) this.#removed(event.before)
       }
@@ -193,8 +192,7 @@ export class CauseCheck {
     const { cause } = event
     const outcome = outcomeOf(event)
     const queue: RecordedQueue | undefined = event.queue
-    if (cause === 'tooFewReplicas')
-      return outcome === 'nack' && this.#manualSync.get(host)?.isChosen(queue?.uid) === true
+    if (cause === 'tooFewReplicas') return outcome === 'nack' && this.#minimums.isChosen(queue?.uid)
 
     // A planned move redelivers the unacknowledged messages too, and only one commit may settle each.
     const { causes, outcomes, afterMs }: CauseRow = CAUSE_TABLE.redeliveredInCommit

@@ -9,12 +9,13 @@ import { type Fault, OUTAGES } from '../../faults/fault-history.ts'
 
 /**
  * - `node`: the client's node.
- * - `leader`: the queue's leader, and its lane to the client's node.
+ * - `leader`: the queue, its leader, and the lane from there to the client's node.
  * - `transientLeader`: as `leader`, but only of a queue that is not durable.
  * - `replicas`: all replicas of the queue, their lanes, and the queue itself.
  * - `majority`: so many disc nodes that the others are no majority.
+ * - `raftLeader`: the leader of the metadata.
  */
-export type PathPart = 'node' | 'leader' | 'transientLeader' | 'replicas' | 'majority'
+export type PathPart = 'node' | 'leader' | 'transientLeader' | 'replicas' | 'majority' | 'raftLeader'
 
 /** `lost`: a publish without a confirm has not arrived. */
 export type RowCause = Cause | 'lost'
@@ -38,6 +39,8 @@ const DETECTION_MS = 2_000
 const MERGE_MS = 4_000
 /** A worker holds a redelivered message until its next commit, which then waits for the new leader. */
 const REDELIVERY_MS = 4_000
+/** The next reservation of indexes needs a metadata quorum, which may be missing until the workload's faults end. */
+const RESERVATION_MS = 15_000
 
 /** A refused request ends its channel or connection, depending on the protocol. */
 const CLOSES: readonly RowOutcome[] = ['close', 'closeChannel']
@@ -47,7 +50,7 @@ export const CAUSE_TABLE = {
   leaderDown: {
     causes: ['leaderUnreachable'],
     outcomes: ['nack', ...CLOSES],
-    faults: DISCONNECTIONS,
+    faults: [...DISCONNECTIONS, 'queueDown'],
     on: ['node', 'leader'],
     afterMs: DETECTION_MS,
     paragraph: ['clustering.md#consumers-and-publishers-during-a-stall', 'Publishes with confirms are nacked'],
@@ -55,7 +58,7 @@ export const CAUSE_TABLE = {
   leaderGone: {
     causes: ['leaderUnreachable'],
     outcomes: ['cancel'],
-    faults: OUTAGES,
+    faults: [...OUTAGES, 'queueDown'],
     on: ['leader'],
     afterMs: DETECTION_MS,
     paragraph: ['clustering.md#consumers-and-publishers-during-a-stall', "cancelled when its queue's node is gone"],
@@ -79,7 +82,7 @@ export const CAUSE_TABLE = {
   tooFewReplicas: {
     causes: ['tooFewReplicas'],
     outcomes: ['nack', ...CLOSES],
-    faults: [...DISCONNECTIONS, 'fullDisk', 'catchUp'],
+    faults: [...DISCONNECTIONS, 'catchUp'],
     on: ['node', 'replicas'],
     afterMs: DETECTION_MS,
     paragraph: ['publisher-confirms.md#publisher-confirms', 'has too few replicas in sync'],
@@ -120,16 +123,16 @@ export const CAUSE_TABLE = {
     causes: ['noMetadataQuorum'],
     outcomes: ['nack', ...CLOSES],
     faults: OUTAGES,
-    on: ['node', 'majority'],
+    on: ['node', 'majority', 'raftLeader'],
     afterMs: MERGE_MS,
     paragraph: ['network-partitions.md#detecting-and-recovering-from-a-partition', 'serves without a majority'],
   },
   outOfIndexes: {
     causes: ['queueNotReady'],
     outcomes: ['nack'],
-    faults: OUTAGES,
-    on: ['leader', 'majority'],
-    afterMs: MERGE_MS,
+    faults: ['aging'],
+    on: ['leader'],
+    afterMs: RESERVATION_MS,
     paragraph: ['limits.md#messages-in-the-life-of-a-queue', 'queue cannot reserve message indexes'],
   },
   otherSide: {
@@ -141,7 +144,7 @@ export const CAUSE_TABLE = {
     paragraph: ['guarantees.md#two-nodes', 'the bindings that were added on the other'],
   },
   fullDisk: {
-    causes: ['diskFull'],
+    causes: ['diskFull', 'queueNotReady'],
     outcomes: ['nack', ...CLOSES],
     faults: ['fullDisk'],
     on: ['node', 'replicas'],

@@ -60,6 +60,7 @@ export class FaultRows {
   #placesOf(part: Exclude<PathPart, 'majority'>, site: MessageSite, sinceMs: number): readonly Place[] {
     const own = this.history.placeOf(site.node)
     if (part === 'node') return [own]
+    if (part === 'raftLeader') return this.history.raftLeaders(sinceMs)
 
     const { queues, leaders, replicas } = this.paths.pathOf(site, own, sinceMs, part === 'transientLeader')
     const placesOf = (nodes: readonly NodeId[]): Place[] => [...new Set(nodes)].map((id) => this.history.placeOf(id))
@@ -68,7 +69,7 @@ export class FaultRows {
     switch (part) {
       case 'leader':
       case 'transientLeader':
-        return [...placesOf(leaders), ...lanes([own])]
+        return [...queues, ...placesOf(leaders), ...lanes([own])]
       case 'replicas':
         return [...queues, ...placesOf(replicas), ...lanes([own, ...placesOf(replicas)])]
       default:
