@@ -24,12 +24,12 @@ const QUEUES: Readonly<Record<string, PlainTable>> = {
   stream: { 'x-queue-type': 'stream' },
 }
 const EXCHANGE = 'amq.fanout' as ExchangeName
-const LOAD_MS = 4_000
-const PUBLISH_GAP_MS_MAX = 60
-/** A crashed node is absent for longer, because it must read its logs again. */
+/** Without faults, a queue often moves again while its former leader still forwards messages. */
+const FAULTLESS_PACE = { loadMs: 1_000, publishGapMsMax: 6, moveGapMsMax: 10 }
+/** Moves are rare, so that the queues are often in sync when a node fails. */
+const PACE_WITH_FAULTS = { loadMs: 4_000, publishGapMsMax: 60, moveGapMsMax: 1_000 }
+/** Shorter than the start of a node, so that the ledger sees every crash. */
 const OBSERVE_MS_MAX = 2
-/** In the runs with faults, moves are rarer, so that the queues are often in sync when a node fails. */
-const MOVE_GAP_MS_MAX = { faultless: 60, withFaults: 1_000 }
 const PREFETCH = 1_000
 /** Messages whose loss a row allows get this long to arrive too. */
 const STRAGGLER_MS = 500
@@ -40,10 +40,12 @@ export class UnconfirmedRun {
   readonly mode: FaultMode
   readonly #world: World
   readonly #cluster: SimCluster
+  readonly #pace: typeof FAULTLESS_PACE
   #isPublishing = true
 
   constructor(seed: number, traceEvents?: number) {
     this.mode = present(MODES[seed % MODES.length])
+    this.#pace = this.mode === 'none' ? FAULTLESS_PACE : PACE_WITH_FAULTS
     this.#world = new World(seed, traceEvents)
     this.#cluster = new SimCluster(this.#world)
   }
@@ -71,11 +73,10 @@ export class UnconfirmedRun {
       () => ledger.observe(),
     )
 
-    const isFaultless = this.mode === 'none'
-    const gapMsMax = isFaultless ? MOVE_GAP_MS_MAX.faultless : MOVE_GAP_MS_MAX.withFaults
-    const mover = isFaultless || world.chance(0.5) ? new LeaderMover(vhost, gapMsMax, LOAD_MS) : undefined
+    const { loadMs, moveGapMsMax } = this.#pace
+    const mover = this.mode === 'none' || world.chance(0.5) ? new LeaderMover(vhost, moveGapMsMax, loadMs) : undefined
     cluster.faults.begin(this.mode)
-    await cluster.pass(LOAD_MS)
+    await cluster.pass(loadMs)
     this.#isPublishing = false
     cluster.faults.heal()
     await mover?.finish(vhost.members)
@@ -119,7 +120,7 @@ export class UnconfirmedRun {
       client.publish('', label)
       client.setPrefetch(PREFETCH, () => ledger.processed(label))
     }
-    this.#world.repeat(PUBLISH_GAP_MS_MAX, () => !this.#isPublishing, publish)
+    this.#world.repeat(this.#pace.publishGapMsMax, () => !this.#isPublishing, publish)
     return client
   }
 
