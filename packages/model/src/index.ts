@@ -56,7 +56,7 @@ export {
   type History,
   type HistoryPoint,
   historyPointOf,
-  isIdOfIndex,
+  isJustPromoted,
   type LineageStart,
 } from './history/lineage.ts'
 export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'

@@ -11,7 +11,7 @@
  * ERA-4 The ids of era 0 are those of all releases, and are below every id of a later era.
  */
 import { asSmallInteger, type Lineage, type QueueUid, type Random } from '@warren/kernel'
-import type { LineageRecord } from '../schema/record.ts'
+import type { LineageRecord, QueueRecord } from '../schema/record.ts'
 import { ERA_INDEXES, eraOf, eraTagsOf, FOUNDING_LINEAGE, type LineageStart } from './eras.ts'
 
 export { FOUNDING_LINEAGE, type LineageStart }
@@ -105,4 +105,10 @@ export function historyPointOf(history: History, id: number): HistoryPoint {
 /** Whether `id` names the entry at `index`. It needs no history, because the two must be less than an era apart. */
 export function isIdOfIndex(id: number, index: number): boolean {
   return id % ERA_INDEXES === index % ERA_INDEXES
+}
+
+/** Whether the last change of the queue's replicas has given it a new leader. The former leader is then its last mirror. */
+export function isJustPromoted({ epochs, mirrorsChangedAt }: QueueRecord): boolean {
+  const promotion = epochs.at(-1)
+  return promotion !== undefined && isIdOfIndex(promotion.begunAt, mirrorsChangedAt)
 }

@@ -11,6 +11,12 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(epoch, alive)', 'false', 'DEFERRED-1'],
   }),
+  ...faultsIn('moves', `${QUEUES}/mirror/replica.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
+    'promotes-a-waking-mirror-with-a-gap': [' || this.#hasJustWoken', '', 'DEFERRED-1'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
+    'forgets-the-first-leader': ['node === formerLeader || (', '(', 'MIRROR-6'],
+  }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, MOVES_TEST, {
     'refuses-below-min-in-sync': ['this.awaitsFormerLeader && isEarly', 'false', 'MIRROR-6'],
   }),

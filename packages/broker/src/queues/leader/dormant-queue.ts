@@ -9,6 +9,7 @@ import {
   baseIndexOf,
   hasUsedAllRanges,
   isBelowMinimum,
+  isJustPromoted,
   QUEUE_TYPES,
   type QueueRecord,
 } from '@warren/model'
@@ -277,6 +278,7 @@ export class DormantQueue {
     }
 
     const isUnsafe = isConfirmed && isBelowMinimum(record)
+    if (isUnsafe && isJustPromoted(record)) return 'mustWake' // MIRROR-6. The open queue may wait for its former leader.
     const isTaken =
       !isUnsafe && (!lengthLimits.isOn || lengthLimits.takes(record, message.recordBytes, message.isDeadLetter))
     if (isTaken) return 'taken'

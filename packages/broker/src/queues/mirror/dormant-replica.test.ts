@@ -465,3 +465,29 @@ test.each(['a', 'b'])('a publish on %s waits for a running mirror that has yet t
   expect(tracker.state).toBe('a')
   expect(await drain('a', 3)).toEqual(['one', 'two', 'three', ''])
 })
+
+test('a transfer while the queue wakes only delays the publish that has woken it (DEFERRED-1)', async () => {
+  const { cluster, uid, rest, states, publish } = await open([])
+  await rest()
+  expect(states()).toEqual(['dormant leader', 'dormant replica', 'dormant replica'])
+  cluster.network.port(b).hold(a) // So a does not learn that b lacks the message.
+  const tracker = await publish('a', 'one')
+
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  cluster.network.port(b).release(a)
+  await cluster.quiet()
+
+  expect(tracker.state).toBe('a')
+  expect(await cluster.texts(cluster.handle('b', uid), 2)).toEqual(['one', ''])
+})
+
+test('the transfer of a dormant quorum queue with two replicas only delays a publish (MIRROR-6)', async () => {
+  const { cluster, uid, rest, states, directoryOf, publish } = await open([], { names: ['a', 'b'] })
+  await rest()
+  // As in a rebalance of many queues, no visit wakes this one for its former leader yet.
+  vi.spyOn(directoryOf('b').dormant.visits, 'review').mockImplementation(() => {})
+  await cluster.commit({ kind: 'transferLeader', uid, to: b })
+  expect(states(['b'])).toEqual(['dormant leader'])
+
+  expect((await publish('b', 'one')).state).toBe('a')
+})

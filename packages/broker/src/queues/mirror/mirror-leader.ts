@@ -33,7 +33,7 @@ import {
   cannotForm,
   completeReplicas,
   isBelowMinimum,
-  isIdOfIndex,
+  isJustPromoted,
   isOfGroup,
   mayConfirm,
   needsMajority,
@@ -307,17 +307,16 @@ export class MirrorLeader implements TimedLeader {
   #isAfterHandOver(): boolean {
     const { record } = this.#queue
     const { epochs, mirrors, syncSet } = record
-    const promotion = epochs.at(-1)
     const formerLeader = mirrors.at(-1)
-    if (!isBelowMinimum(record) || promotion === undefined || formerLeader === undefined) return false
+    if (!isBelowMinimum(record) || epochs.length === 0 || formerLeader === undefined) return false
 
-    const hasSameMirrors = isIdOfIndex(promotion.begunAt, record.mirrorsChangedAt)
+    // `epochs` lacks the queue's first leader.
     const hasLed = (node: NodeId): boolean =>
-      needsMajority(record) ? node === formerLeader : epochs.some(({ leader }) => leader === node)
+      node === formerLeader || (!needsMajority(record) && epochs.some(({ leader }) => leader === node))
     const returning = mirrors.filter((node) => hasLed(node) && !syncSet.includes(node) && this.#host.isRunning(node))
     // The next move can add a mirror meanwhile.
     const isUnderWay =
-      hasSameMirrors || (!needsMajority(record) && (this.awaitsFormerLeader || record.move !== undefined))
+      isJustPromoted(record) || (!needsMajority(record) && (this.awaitsFormerLeader || record.move !== undefined))
     return isUnderWay && syncSet.length + returning.length >= replicasMin(record)
   }
 

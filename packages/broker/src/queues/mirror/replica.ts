@@ -81,6 +81,8 @@ export class Replica implements TurnMember {
   session = 0
   /** False once the session's lane has closed, or its leader has ended it or been replaced (SLEEP-3). */
   hasSession = false
+  /** The replica has had no session since it was dormant. */
+  #hasJustWoken = false
   /** Transient messages are logged too. */
   isAlwaysDurable: boolean
   notes: QueueNotes
@@ -228,6 +230,7 @@ export class Replica implements TurnMember {
     this.notes.recover(dormant.notesIn(this.#host.messageLog))
     if (dormant.producers !== undefined) this.notes.producers = ProducerTable.unpack(dormant.producers)
     this.#producers = new ReplicaProducers(this.notes, dormant.announcedEpoch)
+    this.#hasJustWoken = true
     this.#watermark = dormant.watermarkText
 
     this.#epoch = dormant.epoch
@@ -293,11 +296,12 @@ export class Replica implements TurnMember {
     })
   }
 
-  /** DEFERRED-1. Whether the session of a new leader would cause the first gap in the replica's messages. */
+  /** DEFERRED-1. Whether the session of a new or woken leader would cause the first gap in the replica's messages. */
   wouldGetGap(epoch: Epoch, alive: IndexRuns): boolean {
     const { completeEpoch } = this.#producers
     const hasNoGap = completeEpoch > 0 && this.#reused === undefined
-    return hasNoGap && completeEpoch < epoch && alive.without(this.#messages.runs()).size > 0
+    const isFirstSession = completeEpoch < epoch || this.#hasJustWoken
+    return hasNoGap && isFirstSession && alive.without(this.#messages.runs()).size > 0
   }
 
   /** Starts a replication session. Drops the messages that the leader no longer has, and returns the remaining ones. */
@@ -306,6 +310,7 @@ export class Replica implements TurnMember {
     const { alive, notes } = opened
     this.session = opened.session
     this.hasSession = true
+    this.#hasJustWoken = false
     this.#leader = leader
     this.#epoch = epoch
     if (this.#reused === undefined) this.#sourceEpoch = epoch

@@ -220,6 +220,29 @@ describe('a leader that passes its queue on', () => {
     },
   )
 
+  test('the first transfer of a queue with two replicas and min-in-sync 2 only delays a publish (MIRROR-6)', async () => {
+    const { cluster, client, pass } = await open(true, [b])
+    const definition = JSON.stringify({ 'ha-mode': 'nodes', 'ha-params': ['rabbit@a', 'rabbit@b'], 'min-in-sync': 2 })
+    await cluster.commit({
+      kind: 'setPolicy',
+      vhost,
+      name: 'p',
+      pattern: '',
+      applyTo: 'queues',
+      priority: 0,
+      definition,
+    })
+    cluster.network.port(b).hold(a) // So a cannot return to the sync set.
+    pass(b)
+    await cluster.quiet()
+    client.publish(1, 'q', 'one', PERSISTENT)
+    await cluster.quiet()
+    cluster.network.port(b).release(a)
+    await cluster.quiet()
+
+    expect(shown(await client.all())).toEqual(['ack 1'])
+  })
+
   test('a mirror that has left the sync set applies its deferred session (DEFERRED-2)', async () => {
     const { cluster, client, pass } = await open()
     const [{ uid }] = cluster.node('a').metadata.current.queues(vhost)
