@@ -297,7 +297,7 @@ export class CommitNode {
   /** By default a durable classic queue `q<uid>` without mirrors or limits. */
   add(uid: number, kind: QueueHandle['kind'] = 'local', fields: object = {}): FakeQueue {
     const settings = { type: 'classic', overflow: 'drop-head' } as const
-    const replicas = { epoch: 1, mirrors: [], syncSet: ['a'], quorum: [], state: 'running' } as const
+    const replicas = { epoch: 1, epochs: [], mirrors: [], syncSet: ['a'], quorum: [], state: 'running' } as const
     const record = { uid, vhost: '/', name: `q${uid}`, durable: true, settings, ...replicas, ...fields }
     const queue = new FakeQueue(this, kind, fake<QueueRecord>(record))
     this.queues.set(uid, queue)

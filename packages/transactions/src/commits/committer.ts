@@ -24,6 +24,7 @@ import { assertNever, type Clock, MessageRef, present, type QueueUid, type Timer
 import {
   isBelowMinimum,
   isExpiryLossless,
+  isJustPromoted,
   isTransactionQueue,
   mayRefuse,
   QUEUE_TYPES,
@@ -138,7 +139,9 @@ export class Committer {
 
     const plan = planOf(this.#shapeOf(commit, targets, size))
     const awaitsStreams = plan.kind !== 'singlePublish'
-    const unsafe = awaitsStreams ? this.#streamsOf(commit, targets).find((record) => isBelowMinimum(record)) : undefined
+    const unsafe = awaitsStreams
+      ? this.#streamsOf(commit, targets).find((record) => this.#lacksReplicas(record))
+      : undefined
     if (unsafe === undefined) this.#carryOut(plan, commit, demands, size, done)
     else done(rolledBack(unsafe, 'unsafe'))
   }
@@ -241,6 +244,13 @@ export class Committer {
   #streamsOf({ groups }: Commit, targets: readonly QueueHandle[]): readonly QueueRecord[] {
     const published = targets.filter(({ kind }) => kind === 'stream').map(({ record }) => record)
     return groups === undefined ? published : [...published, ...this.#recordsOf(groups.keys())]
+  }
+
+  /** A planned move takes the former leader out of the sync set for a moment, which only delays the commit. */
+  #lacksReplicas(stream: QueueRecord): boolean {
+    if (!isBelowMinimum(stream)) return false
+    const formerLeader = isJustPromoted(stream) ? stream.mirrors.at(-1) : undefined
+    return formerLeader === undefined || this.#dependencies.metadata.current.member(formerLeader)?.running !== true
   }
 
   #obstacleTo(targets: readonly QueueHandle[], isAnyLogged: boolean): CommitOutcome | undefined {

@@ -127,6 +127,23 @@ test('a commit takes effect once, at whichever step the commit queue changes its
   }
 })
 
+test('the transfer of a stream with two replicas only delays a commit', async () => {
+  const { cluster, begin, read } = await open(['a', 'b'])
+  const client = await begin(['s', 'out'])
+  const { uid } = cluster.node().metadata.current.queue(vhost, 's')
+  cluster.network.port('a').hold('b') // So b cannot return to the sync set.
+  await cluster.commit({ kind: 'transferLeader', uid, to: 'a' })
+  expect(cluster.node().metadata.current.queueByUid(uid).syncSet).toEqual(['a'])
+
+  client.send(1, COMMIT)
+  await cluster.quiet()
+  cluster.network.port('a').release('b')
+  await cluster.pass(3_000)
+
+  expect(await client.kinds()).toEqual(['tx.commit-ok'])
+  expect(await read('s')).toBe('0')
+})
+
 test('a commit that stalls while it is staged is rolled back as a whole (STAGED-3)', async () => {
   const { cluster, begin, drain, stagedCount } = await open(['a'])
   const client = await begin(['out', 'out', 'out'], LARGE)
