@@ -26,7 +26,7 @@ ROUNDS: default 20. SEED: default 1.
 --workloads LIST: the workloads beside the queue workload, on Warren only: all, none, or some of
   ${WORKLOAD_KINDS.join(',')}. The default is all, and none in a comparison with RabbitMQ.
 --nodes-per-machine COUNT: makes each of the N nodes a node group, on Warren only; 1 to 4, default 1.
---ticktime SECONDS: net_ticktime of the nodes; default 5, as Warren has it (RabbitMQ's own default is 60).
+--ticktime SECONDS: net_ticktime and failover_timeout of the nodes; default 5, as Warren has it (RabbitMQ's own default is 60).
 --json FILE keeps the results, --logs the nodes' logs also when all is well.`
 
 export interface Options {

@@ -71,7 +71,7 @@ async function detection(): Promise<void> {
     failures: FAILURES,
     times,
     seed,
-    settings: ticktimeSeconds === undefined ? [] : [`net_ticktime = ${ticktimeSeconds}`],
+    settings: ticktimeSeconds === undefined ? [] : [`failover_timeout = ${ticktimeSeconds}`],
     onDetection: (each) => console.log(JSON.stringify(each)),
   })
   save(detections)

@@ -11,7 +11,7 @@ MODE is one of ${MODES.join(', ')}; default auto. N is 2 to 9; default 3.
 KIND is mixed (all of them in turn; the default) or one of ${CUT_KINDS.join(', ')} (a bridge needs 4 nodes).
 ROUNDS: default 20. SEED: default 1.
 --hold SECONDS: how long each cut lasts at least; default 2.5 to 7.5, and one in five less.
---ticktime SECONDS: net_ticktime of the nodes, instead of their default.
+--ticktime SECONDS: failover_timeout of the nodes, instead of their default.
 --json FILE keeps the results, --logs the nodes' logs also when all is well.`
 
 export interface Options {

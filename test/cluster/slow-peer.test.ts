@@ -13,7 +13,7 @@ let cluster: ProcessCluster
 beforeAll(async () => {
   const config = join(folder, 'warren.conf')
   // The frozen peer is never declared unreachable, so a publish that waited for it would not be confirmed.
-  writeFileSync(config, 'message_memory_limit = 16MiB\nnet_ticktime = 120\n')
+  writeFileSync(config, 'message_memory_limit = 16MiB\nfailover_timeout = 120\n')
   cluster = await startCluster(2, { joined: true, flags: ['--config', config] })
 })
 afterAll(async () => {

@@ -55,7 +55,7 @@ export { encodeLostDefinitions, mergeLostDefinitions } from './partition/lost-de
 export { effectiveHandling, type PartitionHandling } from './partition/partition-handling.ts'
 export type { PartitionEvent } from './partition/partition-notifier.ts'
 export { type Answered, BatchedRequest, type RequestDependencies } from './peers/batched-request.ts'
-export { LEASE_HEARTBEATS } from './peers/peer-settings.ts'
+export { LEASE_HEARTBEATS, MISSED_HEARTBEATS_MAX } from './peers/peer-settings.ts'
 export {
   BRIEF_CONNECT_MS,
   type Duplicate,

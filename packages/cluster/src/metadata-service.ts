@@ -47,7 +47,7 @@ import {
   type RequestHandler,
 } from './interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from './interfaces/subscription.ts'
-import { Absences } from './membership/absences.ts'
+import { Absences, absenceTimeoutMs } from './membership/absences.ts'
 import { isAboutToFollow } from './membership/follow-lineage.ts'
 import { stopAsStandby, stopGracefully } from './membership/graceful-stop.ts'
 import { IntactMajority } from './membership/intact-majority.ts'
@@ -147,7 +147,7 @@ export class MetadataService implements MetadataAccess {
     this.#ticker = new Ticker({ clock, timers, tickMs, isAlone, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
     this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#watch.settings)
-    this.#absences = new Absences(this.#host, this.#settings.unreachableTimeoutMs)
+    this.#absences = new Absences(this.#host, () => absenceTimeoutMs(this.#settings, this.#watch.settings))
     this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#health = new HealthWatch(this.#host, { ...options, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
@@ -255,7 +255,7 @@ export class MetadataService implements MetadataAccess {
     return this.#standing.isStandby
   }
 
-  get timing(): Pick<PeerWatch, 'settings' | 'clockAheadMs'> {
+  get timing(): Pick<PeerWatch, 'settings' | 'clockAheadMs' | 'setHeartbeatMs'> {
     return this.#watch
   }
 

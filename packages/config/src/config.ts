@@ -7,6 +7,7 @@ import type { NodeName } from '@warren/kernel'
 import type { TlsFiles } from '@warren/rpc'
 import type { StaticShovel } from '@warren/shovel'
 import { comparedSettingsOf } from './cluster/compared-settings.ts'
+import { failoverNotices } from './cluster/failover-settings.ts'
 import { zoneOf } from './cluster/failure-domain-settings.ts'
 import {
   type FORMATION_SETTINGS,
@@ -318,7 +319,7 @@ export function dataDirectoryOf(values: SettingValues, ownHost: string): string 
 
 /** The ports, who can reach them and how, and the settings of the protocol plugins. */
 function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDependencies) {
-  const notices: string[] = []
+  const notices = [...failoverNotices(values)]
   const tls = { ...given, notices }
   const { plugins, pluginsFile, pluginRefusals, tlsPort, httpsPort } = dependencies
   const pluginListeners = pluginListenersOf(values, tls)

@@ -28,8 +28,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     default_vhost: config.defaultVhost,
     'cluster_formation.target_cluster_size_hint': config.targetClusterSize,
     'event_exchange.vhost': config.eventExchangeVhost ?? config.defaultVhost,
-    net_ticktime: config.netTicktimeSeconds,
-    unreachable_node_timeout: config.unreachableNodeTimeoutSeconds,
+    ...describeFailover(config),
     ...describePartitionHandling(config.partitionHandling),
     'cluster_partition_handling.autoheal.salvage': config.salvage,
     queue_master_locator: config.queueMasterLocator,
@@ -68,6 +67,14 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   for (const [key, isPermitted] of Object.entries(describeDeprecatedFeatures(config)))
     if (!isPermitted) described[key] = false
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))
+}
+
+function describeFailover(config: Config): Record<string, Json> {
+  return {
+    failover_timeout: config.failoverTimeoutSeconds ?? 'default',
+    net_ticktime: config.netTicktimeSeconds,
+    unreachable_node_timeout: config.unreachableNodeTimeoutSeconds,
+  }
 }
 
 function describeLogOutputs(config: Config): Record<string, Json> {

@@ -4,6 +4,7 @@
  */
 
 import type { QueueType } from '@warren/model'
+import { FAILOVER_SETTINGS } from './cluster/failover-settings.ts'
 import { FAILURE_DOMAIN_SETTINGS } from './cluster/failure-domain-settings.ts'
 import { FORMATION_SETTINGS } from './cluster/formation-settings.ts'
 import { INTER_NODE_TLS_SETTINGS } from './cluster/inter-node-tls.ts'
@@ -299,18 +300,7 @@ const CLUSTER_SETTINGS = {
     defaultText: 'the name of the first node',
     text: 'Cluster name, set when the cluster first starts. `ctl set_cluster_name` changes it later.',
   }),
-  netTicktimeSeconds: single({
-    key: 'net_ticktime',
-    type: duration('s', 1, 120, 5),
-    default: 5,
-    text: 'Time without heartbeats after which a node counts as down, and its replicated queues fail over. A node whose process has exited counts as down at once. The lowest value of all nodes applies.',
-  }),
-  unreachableNodeTimeoutSeconds: single({
-    key: 'unreachable_node_timeout',
-    type: duration('s', 0, 3600, 60),
-    default: 60,
-    text: 'Time after `net_ticktime` in which a stalled or unreachable node can return with its transient queues, transient messages and clients. Afterwards its transient queues are deleted, and it restarts its application when it returns. The value of the metadata leader applies, so set the same value on all nodes.',
-  }),
+  ...FAILOVER_SETTINGS,
   queueMasterLocator: single({
     key: 'queue_master_locator',
     aliases: ['queue_leader_locator'],

@@ -44,7 +44,7 @@ interface PeerEndpointOptions {
   readonly identity: PeerIdentity
   readonly controlHandler: ControlHandler
   readonly log: Log
-  /** An unresponsive peer is detected within twice this time. Default: one second. */
+  /** An unresponsive peer is detected within twice this time. Default: that of the lanes' listener, or one second. */
   readonly keepaliveMs?: number
   /** See `PeerIdentity`. */
   readonly patterns?: string | undefined
@@ -75,7 +75,7 @@ export class PeerEndpoint {
   static async open(options: PeerEndpointOptions): Promise<PeerEndpoint> {
     const log = options.log.scope('cluster')
     const cookie = options.cookie instanceof Cookie ? options.cookie : new Cookie(options.cookie)
-    const { host, port, tls, keepaliveMs, encryption = () => 'required' } = options
+    const { host, port, tls, encryption = () => 'required' } = options
     const service = new ControlService({ handler: options.controlHandler, log })
     // The lanes and the listener read `endpoint` only when a connection is made.
     let endpoint: PeerEndpoint | undefined
@@ -97,7 +97,8 @@ export class PeerEndpoint {
     const guard: ProcessGuard = guardOf({ log, probe, self: identity }, () => [controlLanes, dataLanes])
     const check = dialCheckOf(guard, onDuplicate)
     const isSupervised = (peer: PeerIdentity['id']): boolean => controlLanes.listener?.isSupervised?.(peer) === true
-    const shared = { cookie, tls, isSupervised, checkRelease, ...(keepaliveMs && { keepaliveMs }) }
+    const keepaliveMs = (): number | undefined => options.keepaliveMs ?? controlLanes.listener?.keepaliveMs?.()
+    const shared = { cookie, tls, isSupervised, checkRelease, keepaliveMs }
     const dialOptions = (): NodeDialOptions => ({ ...shared, ...probeOptions(), queue, check })
     const dataLanes = new GrpcDataLanes({ dialOptions, log })
     const controlLanes = new GrpcControlLanes({

@@ -25,7 +25,7 @@ export class HeapSnapshots implements Disposable {
   /** The nodes that `start` starts with these flags can be measured. */
   async enabledIn<Value>(start: (flags: readonly string[]) => Promise<Value>): Promise<Value> {
     const config = join(this.#folder, 'warren.conf')
-    writeFileSync(config, 'net_ticktime = 60\n') // A snapshot stops a node for seconds, which must not move its leaders.
+    writeFileSync(config, 'failover_timeout = 60\n') // A snapshot stops a node for seconds, which must not move its leaders.
     const before = process.env['NODE_OPTIONS'] ?? ''
     process.env['NODE_OPTIONS'] = `${before} --heapsnapshot-signal=${SIGNAL} --diagnostic-dir="${this.#folder}"`
     try {

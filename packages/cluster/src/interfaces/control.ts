@@ -103,7 +103,7 @@ export interface Heartbeat extends PeerAddress, PeerVitals {
 
 /** The settings of a node on which the safety of other nodes depends (peers/peer-settings.ts). */
 export interface SharedSettings {
-  /** The heartbeat interval of the node's own `net_ticktime`. */
+  /** The heartbeat interval of the node's own failover timeout. */
   readonly configuredMs: number
   /** The shortest configured interval that the node knows of. */
   readonly intervalMs: number
@@ -191,6 +191,8 @@ export interface ControlListener {
   onAsk(from: PeerIdentity, name: string, payload: Uint8Array, answer: (response: ControlResponse) => void): void
   /** If true, the control and data lanes stay open although the peer answers no keepalive (SUPERVISED-1). */
   isSupervised?(peer: NodeId): boolean
+  /** The lanes to an unresponsive peer close within twice this time. It can change while they are open. */
+  keepaliveMs?(): number
 }
 
 export interface ControlLanes {

@@ -43,6 +43,8 @@ export interface ClusterSettings {
   readonly heartbeatMs: number
   /** How long a member that was declared unreachable may take to return, before its transient queues are deleted. */
   readonly unreachableTimeoutMs: number
+  /** `unreachableTimeoutMs` starts no sooner than this long after a member's last heartbeat. */
+  readonly ticktimeMs: number
   /** The timeout of `propose` and `barrier`. */
   readonly deadlineMs: number
   /** The maximum number of pending proposals of this node. Further ones are refused. */
@@ -175,6 +177,7 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
   tickMs: 100,
   heartbeatMs: 500,
   unreachableTimeoutMs: 60_000,
+  ticktimeMs: 0,
   deadlineMs: 10_000,
   proposalsMax: 10_000,
   snapshotLogBytes: 1024 * 1024,

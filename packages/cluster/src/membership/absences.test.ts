@@ -41,6 +41,15 @@ test('a new Raft leader neither shortens nor restarts the second timeout (ABSENC
   expect(record()?.mayReturn, 'shortly after').toBe(false)
 })
 
+test('a net_ticktime above the failover timeout postpones only the second stage', () => {
+  const settings = { heartbeatMs: 500, ticktimeMs: 12_000, unreachableTimeoutMs: TIMEOUT_MS }
+  const { cluster, record } = withAbsentNode(['a', 'b', 'c'], { settings })
+  cluster.run(10_000 + TIMEOUT_MS - 500)
+  expect(record()?.mayReturn, 'shortly before').toBe(true)
+  cluster.run(1000)
+  expect(record()?.mayReturn, 'shortly after').toBe(false)
+})
+
 test('a stall of the other nodes does not count towards the second timeout (ABSENCE-7)', () => {
   const { cluster, record } = withAbsentNode(['a', 'b', 'c'])
   cluster.time.skip(2 * TIMEOUT_MS)
@@ -50,7 +59,10 @@ test('a stall of the other nodes does not count towards the second timeout (ABSE
 
 test('a long gap between two ticks counts as one second of an absence (ABSENCE-7)', () => {
   const member = { id: 'b', incarnation: 1, returns: 0, mayReturn: true }
-  const absences = new Absences({ metadata: { member: () => member, members: () => [member] }, vitals() {} }, 2_000)
+  const absences = new Absences(
+    { metadata: { member: () => member, members: () => [member] }, vitals() {} },
+    () => 2_000,
+  )
   absences.tick(0)
 
   absences.tick(60_000)

@@ -10,6 +10,8 @@
 import type { NodeId } from '@warren/kernel'
 import { type MemberRecord, mayMemberReturn } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
+import type { ClusterSettings } from '../interfaces/metadata-access.ts'
+import { MISSED_HEARTBEATS_MAX, type PeerSettings } from '../peers/peer-settings.ts'
 
 /** A longer gap between two ticks is a stall of this node, in which no member could have returned through it. */
 const TICK_GAP_MS_MAX = 1000
@@ -22,14 +24,19 @@ interface Absence {
   elapsedMs: number
 }
 
+/** An early failover does not shorten the time for which a high `net_ticktime` keeps a stalled node's transient queues. */
+export function absenceTimeoutMs(settings: ClusterSettings, { configuredMs }: PeerSettings): number {
+  return settings.unreachableTimeoutMs + Math.max(0, settings.ticktimeMs - MISSED_HEARTBEATS_MAX * configuredMs)
+}
+
 export class Absences {
   readonly #host: ClusterHost
-  readonly #timeoutMs: number
+  readonly #timeoutMs: () => number
   readonly #absences = new Map<NodeId, Absence>()
   #tickAtMs = 0
   #isReturning = false
 
-  constructor(host: ClusterHost, timeoutMs: number) {
+  constructor(host: ClusterHost, timeoutMs: () => number) {
     this.#host = host
     this.#timeoutMs = timeoutMs
   }
@@ -55,7 +62,7 @@ export class Absences {
   isOverdue(member: MemberRecord): boolean {
     const elapsedMs = this.#absenceOf(member)?.elapsedMs ?? 0
     const isBack = this.#host.vitals(member.id) !== undefined
-    return elapsedMs >= this.#timeoutMs + (isBack ? CATCH_UP_MS : 0)
+    return elapsedMs >= this.#timeoutMs() + (isBack ? CATCH_UP_MS : 0)
   }
 
   /** ABSENCE-8. Called at each tick while this node's incarnation is announced. */

@@ -15,7 +15,7 @@ import { LeaderDuties } from './leader-duties.ts'
 
 function leading(...changes) {
   const node = new ScriptedNode(...changes)
-  const absences = new Absences(node.host, 2000)
+  const absences = new Absences(node.host, () => 2000)
   const duties = new LeaderDuties(node.host, absences, () => node.facts.startsLineages === true)
   /** Ticks once after each interval. */
   const tick = (...intervals) => {

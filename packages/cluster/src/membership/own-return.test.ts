@@ -5,7 +5,7 @@ import { Absences } from './absences.ts'
 
 function returning(...changes) {
   const node = new ScriptedNode(FOLLOWER, { members: { a: { running: false, mayReturn: true } } }, ...changes)
-  const absences = new Absences(node.host, 1000)
+  const absences = new Absences(node.host, () => 1000)
   absences.proposeOwnReturn()
   absences.proposeOwnReturn()
   return { node, absences }

@@ -60,6 +60,32 @@ test.each([
   expectFenced(cluster, a, c)
 })
 
+test('MIXED-1: no healthy node is suspected while the running nodes change their timeout', () => {
+  const cluster = new TestCluster(LONG)
+  const nodes = cluster.running('a', 'b', 'c')
+  for (const { loggedWarnings } of nodes) loggedWarnings.length = 0
+  for (const { settings } of [SHORT, LONG]) {
+    for (const { service } of nodes) {
+      service.timing.setHeartbeatMs(settings.heartbeatMs)
+      cluster.run(9_000)
+    }
+    for (const { service } of nodes) expect(service.timing.settings.shortestMs).toBe(settings.heartbeatMs)
+  }
+  expect(nodes.flatMap(({ loggedWarnings }) => loggedWarnings)).toEqual([])
+})
+
+test('MIXED-3: a long lease is awaited after the running nodes have lowered their timeout', () => {
+  const cluster = new TestCluster(LONG)
+  const nodes = cluster.running('a', 'b', 'c')
+  cluster.run(2_000)
+  const cutOff = cluster.leader().node
+  const others = nodes.filter((node) => node !== cutOff)
+  cluster.network.isolate(cutOff.id)
+  for (const { service } of others) service.timing.setHeartbeatMs(SHORT.settings.heartbeatMs)
+  cluster.run(3_000)
+  expectFenced(cluster, others[0], cutOff)
+})
+
 test('MIXED-4: a majority with pause_minority allows for a node that continues alone', () => {
   const cluster = new TestCluster({ handling: { kind: 'pauseMinority' } })
   const [a, , c] = cluster.running('a', 'b', 'c')

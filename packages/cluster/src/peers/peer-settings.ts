@@ -14,7 +14,7 @@
 import type { Clock, NodeId } from '@warren/kernel'
 import type { SharedSettings } from '../interfaces/control.ts'
 
-const MISSED_HEARTBEATS_MAX = 4
+export const MISSED_HEARTBEATS_MAX = 4
 /** Half the failure detection time, so that the previous leader's leases end soon after an election. */
 export const LEASE_HEARTBEATS = 2
 
@@ -27,6 +27,8 @@ interface PeerSettingsOptions {
 }
 
 export class PeerSettings {
+  /** The interval of this node's own failover timeout. */
+  configuredMs: number
   intervalMs: number
   /** The shortest interval of this node and its peers. */
   shortestMs: number
@@ -41,6 +43,7 @@ export class PeerSettings {
   constructor(options: PeerSettingsOptions) {
     const { clock, heartbeatMs, formerHeartbeatMs = 0 } = options
     this.#options = options
+    this.configuredMs = heartbeatMs
     this.intervalMs = heartbeatMs
     this.shortestMs = heartbeatMs
     this.#ownLeasesEndMs = clock.nowMs() + LEASE_HEARTBEATS * formerHeartbeatMs
@@ -48,9 +51,9 @@ export class PeerSettings {
 
   /** For this node's heartbeats. */
   report(): SharedSettings {
-    const { clock, heartbeatMs, startsLineages } = this.#options
+    const { clock, startsLineages } = this.#options
     return {
-      configuredMs: heartbeatMs,
+      configuredMs: this.configuredMs,
       intervalMs: this.intervalMs,
       // The next leader waits until these leases have ended.
       leasesLeftMs: Math.max(this.#confirmedLeaseMs, this.#ownLeasesEndMs - clock.nowMs()),
@@ -66,6 +69,12 @@ export class PeerSettings {
     this.#reports.set(node, report)
     this.#derive()
     return this.intervalMs !== intervalMs || (confirmedLeaseMs > 0 && this.#confirmedLeaseMs > confirmedLeaseMs)
+  }
+
+  /** The rules treat the change like one in a peer's report. The peers need a new report at once. */
+  configure(heartbeatMs: number): void {
+    this.configuredMs = heartbeatMs
+    this.#derive()
   }
 
   forget(node: NodeId): void {
@@ -106,9 +115,9 @@ export class PeerSettings {
   }
 
   #derive(): void {
-    const { clock, heartbeatMs } = this.#options
+    const { clock } = this.#options
     this.#ownLeasesEndMs = Math.max(this.#ownLeasesEndMs, clock.nowMs() + this.#confirmedLeaseMs)
-    let [intervalMs, shortestMs, longestMs] = [heartbeatMs, heartbeatMs, 0]
+    let [intervalMs, shortestMs, longestMs] = [this.configuredMs, this.configuredMs, 0]
     for (const [node, report] of this.#reports) {
       intervalMs = Math.min(intervalMs, report.configuredMs)
       shortestMs = Math.min(shortestMs, this.#intervalOf(node))

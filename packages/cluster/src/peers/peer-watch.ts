@@ -35,7 +35,7 @@ import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerClocks } from './peer-clocks.ts'
 import { PeerRequests } from './peer-requests.ts'
-import { PeerSettings } from './peer-settings.ts'
+import { MISSED_HEARTBEATS_MAX, PeerSettings } from './peer-settings.ts'
 
 interface PeerWatchOptions {
   readonly self: LocalMember
@@ -105,6 +105,7 @@ export class PeerWatch {
       onDisconnected: (peer, reason) => this.#onDisconnected(peer, reason),
       onAsk: (from, name, payload, answer) => this.#onAsk(from, name, payload, answer),
       isSupervised: (peer) => this.detector.isSupervised(peer),
+      keepaliveMs: () => (MISSED_HEARTBEATS_MAX * this.settings.configuredMs) / 2,
     }
     this.membersChanged()
   }
@@ -166,6 +167,14 @@ export class PeerWatch {
   historyOf(node: NodeId): LogHistory | undefined {
     const known = this.#histories.get(node)
     return known?.lineage === this.#options.lineage() ? known.history : undefined
+  }
+
+  /** The caller must have stored a longer interval, for the `formerHeartbeatMs` of the next start (MIXED-3). */
+  setHeartbeatMs(heartbeatMs: number): void {
+    const { intervalMs } = this.settings
+    this.settings.configure(heartbeatMs)
+    this.beat()
+    this.#logTimeoutChange(intervalMs)
   }
 
   /** Sends heartbeats now, so that changed vitals arrive before the next message. */
@@ -312,9 +321,13 @@ export class PeerWatch {
     this.#clocks.record(id, clock)
     const { intervalMs } = this.settings
     if (this.settings.record(id, settings)) this.beat()
-    if (this.settings.intervalMs === intervalMs) return
+    this.#logTimeoutChange(intervalMs)
+  }
+
+  #logTimeoutChange(formerIntervalMs: number): void {
+    if (this.settings.intervalMs === formerIntervalMs) return
     const seconds = this.settings.timeoutMs(undefined) / 1000
-    this.#options.log.info('net_ticktime changed: the lowest value of all nodes applies', { seconds })
+    this.#options.log.info('failover timeout changed: the lowest value of all nodes applies', { seconds })
   }
 
   /** The earlier verdict stands while the logs cannot be compared. */

@@ -3,6 +3,7 @@
 /** Their values are sent to other nodes and shown in findings, so none may hold a secret. */
 export const COMPARED_KEYS: readonly string[] = [
   // Failures and replicas
+  'failover_timeout',
   'net_ticktime',
   'unreachable_node_timeout',
   'cluster_partition_handling',

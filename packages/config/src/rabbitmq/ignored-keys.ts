@@ -43,7 +43,7 @@ export const DIFFERENCES: readonly Difference[] = [
   {
     key: /^raft\.adaptive_failure_detector\./,
     settings: '`raft.adaptive_failure_detector.*`',
-    instead: 'Failures are detected as net_ticktime and unreachable_node_timeout specify',
+    instead: 'Failures are detected as failover_timeout and unreachable_node_timeout specify',
   },
   {
     key: /^mnesia_table_loading_retry_/,

@@ -45,6 +45,7 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
   },
+  ownFailoverTimeout: { flag: WARREN_0_8, without: 'Failover and leases follow net_ticktime.' },
   passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
   shovelBacklogs: {
     flag: WARREN_0_8,

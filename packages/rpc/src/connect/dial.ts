@@ -87,7 +87,7 @@ export interface DialOptions {
   readonly timeoutMs: number
   readonly lookups?: HostLookups
   /** Applies to peers only; see `keepaliveOf`. */
-  readonly keepaliveMs?: number
+  readonly keepaliveMs?: () => number | undefined
   /** As in `ControlListener`. */
   readonly isSupervised?: (peer: NodeId) => boolean
   /** A larger message from the other side ends the stream. */
@@ -118,8 +118,8 @@ const KEEPALIVE_MS = 1000
 const CTL_KEEPALIVE_MS = 60_000
 
 /** An unresponsive end is detected within twice the returned time. */
-export function keepaliveOf(purpose: Purpose, peersMs = KEEPALIVE_MS): number {
-  return purpose === 'ctl' ? CTL_KEEPALIVE_MS : peersMs
+export function keepaliveOf(purpose: Purpose, peersMs: DialOptions['keepaliveMs']): number {
+  return purpose === 'ctl' ? CTL_KEEPALIVE_MS : (peersMs?.() ?? KEEPALIVE_MS)
 }
 
 export function dial(options: DialOptions): Dialing {
@@ -253,10 +253,10 @@ interface Connecting {
 /** Opens one connection with one stream. Its security depends on the address that TCP has connected to. */
 function connect(options: DialOptions, { security, lookup, onStream, onUnconnected }: Connecting): Dialing {
   const { address, path, purpose, messageBytesMax, expectedId } = options
-  const keepaliveMs = keepaliveOf(purpose, options.keepaliveMs)
+  const keepaliveMs = (): number => keepaliveOf(purpose, options.keepaliveMs)
   if (options.openCall !== undefined) {
     const secure = (tcp: Socket): Socket => security.secure(tcp)
-    const call = options.openCall({ address, path, messageBytesMax, keepaliveMs, secure })
+    const call = options.openCall({ address, path, messageBytesMax, keepaliveMs: keepaliveMs(), secure })
     onStream(call)
     return { cancel: () => call.abort(status.CANCELLED, 'given up') }
   }

@@ -67,7 +67,7 @@ async function listen(net: NetServer): Promise<number> {
 /** Ours; `accept` gets each stream. */
 function ourServer(accept: (stream: ServerStream) => void, keepaliveMs = LONG_KEEPALIVE_MS): Promise<number> {
   const opened = (stream: ServerStream) => {
-    stream.keepAlive(keepaliveMs)
+    stream.keepAlive(() => keepaliveMs)
     accept(stream)
   }
   const server = new GrpcServer({
@@ -103,7 +103,7 @@ function ourStream(
   port: number,
   keepaliveMs = LONG_KEEPALIVE_MS,
 ): { readonly stream: LaneStream; readonly received: Ended } {
-  const session = connectSession(connectTcp(port, '127.0.0.1'), keepaliveMs)
+  const session = connectSession(connectTcp(port, '127.0.0.1'), () => keepaliveMs)
   const stream = new LaneStream(session, {
     host: '127.0.0.1',
     path: PATH,
@@ -185,7 +185,7 @@ test('a method that nobody has is unimplemented, and what is no gRPC is told so 
   const { received } = theirCall(port, '/test.Test/Other')
   await until(() => received.end !== undefined, 'the status')
   expect(received.end?.code).toBe(status.UNIMPLEMENTED)
-  const session = connectSession(connectTcp(port, '127.0.0.1'), LONG_KEEPALIVE_MS)
+  const session = connectSession(connectTcp(port, '127.0.0.1'), () => LONG_KEEPALIVE_MS)
   closing.push(() => session.destroy())
   const request = session.request({ ':path': PATH })
   let httpStatus: number | undefined

@@ -55,7 +55,7 @@ interface PeerListenerOptions {
   readonly guard: Pick<ProcessGuard, 'admit' | 'probedBy'>
   readonly checkRelease?: CheckRelease | undefined
   /** Applies to peers only; see `keepaliveOf`. */
-  readonly keepaliveMs?: number | undefined
+  readonly keepaliveMs?: () => number | undefined
   /** As in `ControlListener`. */
   readonly isSupervised?: (peer: PeerIdentity['id']) => boolean
   /** Sets `stream.listener` before it returns. */
@@ -231,7 +231,8 @@ export class PeerListener {
     this.#gate.proven(stream.remoteAddress)
     stream.takeUpTo(MESSAGE_BYTES_MAX)
     const { keepaliveMs, isSupervised } = this.#options
-    const intervalMs = purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
+    const intervalMs = (): number =>
+      purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
     stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
     if (purpose === 'ctl') {

@@ -56,7 +56,7 @@ export class ServerStream implements ByteStream {
   }
 
   /** Starts pings, which close the connection to an unresponsive dialer within twice `intervalMs`. */
-  keepAlive(intervalMs: number, isSupervised?: () => boolean): void {
+  keepAlive(intervalMs: () => number, isSupervised?: () => boolean): void {
     const { session } = this.#stream
     if (session !== undefined) keepSessionAlive(session, intervalMs, isSupervised)
   }

@@ -157,7 +157,10 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
     drawSalt: randomSalt,
     describeError: errorWithAdvice,
     found: (store) => foundConfiguredCluster(config, self, store),
-    heartbeatMs: (config.netTicktimeSeconds * 1000) / 4,
+    failover: {
+      ticktimeMs: config.netTicktimeSeconds * 1000,
+      timeoutMs: config.failoverTimeoutSeconds === undefined ? undefined : config.failoverTimeoutSeconds * 1000,
+    },
     cluster: {
       settings: { unreachableTimeoutMs: config.unreachableNodeTimeoutSeconds * 1000 },
       partitionHandling: config.partitionHandling,

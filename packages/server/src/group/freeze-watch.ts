@@ -12,15 +12,16 @@ const CHECK_MS = 1000
 /** With shorter timeouts, a process that waits for a CPU or a page could seem frozen. */
 const CHECKS_MIN = 10
 
-type FreezeTimeouts = Pick<Config, 'netTicktimeSeconds' | 'unreachableNodeTimeoutSeconds'>
+type FreezeTimeouts = Pick<Config, 'failoverTimeoutSeconds' | 'netTicktimeSeconds' | 'unreachableNodeTimeoutSeconds'>
 
 /** Returns the interval timer, which does not keep the process alive. */
 export function watchForFreeze(
   readRunTime: () => number | undefined,
-  { netTicktimeSeconds, unreachableNodeTimeoutSeconds }: FreezeTimeouts,
+  { failoverTimeoutSeconds = 0, netTicktimeSeconds, unreachableNodeTimeoutSeconds }: FreezeTimeouts,
   onFrozen: () => void,
 ): NodeJS.Timeout {
-  const checksMax = Math.max(CHECKS_MIN, Math.ceil(netTicktimeSeconds + unreachableNodeTimeoutSeconds))
+  const firstStageSeconds = Math.max(failoverTimeoutSeconds, netTicktimeSeconds)
+  const checksMax = Math.max(CHECKS_MIN, Math.ceil(firstStageSeconds + unreachableNodeTimeoutSeconds))
   let last: number | undefined
   let checks = 0
   return setInterval(() => {

@@ -53,7 +53,7 @@ type Deferred = { readonly go: () => void; readonly drop: () => void }
 const DROPPED_TEXT = 'the node was stalled, and the cluster has not confirmed its membership'
 
 const BEATS = 8 // Clock readings per `staleMs`, so that an idle loop does not look stalled.
-/** `staleMs` can fall to 500 ms between two readings, when a peer starts with the lowest `net_ticktime`. */
+/** `staleMs` can fall to 500 ms between two readings, when a peer starts with the lowest `failover_timeout`. */
 const BEAT_MS_MAX = 320
 const VERIFY_RETRY_MS = 200
 /** Short, because most waits for a Raft leader end with the next election. */

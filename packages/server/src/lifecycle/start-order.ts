@@ -51,8 +51,8 @@ import { MessageLog } from '@warren/storage'
 import { openStreamStorage, SavedStreams, type StreamOptions } from '@warren/streams'
 import { DiskWatch } from './disk/disk-watch.ts'
 import { WatchedDisk } from './disk/watched-disk.ts'
+import { type FailoverSettings, FailoverTimeout, type HeartbeatRecord } from './failover-timeout.ts'
 import type { Fence } from './fence.ts'
-import { type HeartbeatRecord, recordHeartbeat } from './former-heartbeat.ts'
 import { DiskRecovery } from './history/disk-recovery.ts'
 import { requestMarkersWhileDegraded } from './history/log-markers.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
@@ -99,7 +99,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
-  readonly heartbeatMs: number
+  readonly failover: FailoverSettings
   readonly cluster: Pick<
     ServiceOptions,
     'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters' | 'diskActivity'
@@ -280,15 +280,17 @@ async function startMetadata(
   vitals: () => OwnVitals,
   onStop: OnStop,
 ): Promise<Result<MetadataService, ApplicationRefusal>> {
-  const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, heartbeatMs, onFailure } =
-    options
+  const { self, contacts, control, clock, timers, random, log, lineage, forced, cluster, failover, onFailure } = options
   const hasLostHistory = (await readLostHistory(options.disk)) !== undefined
   const peerLogs = await PeerLogs.open(options)
   onStop('peer logs', () => peerLogs.store())
+  const timeout = new FailoverTimeout(options)
+  onStop('failover timeout', () => timeout.stop())
+  await timeout.store()
   const service: MetadataService = new MetadataService({
     ...cluster,
-    settings: { ...cluster.settings, heartbeatMs },
-    formerHeartbeatMs: await recordHeartbeat(options, onStop),
+    settings: { ...cluster.settings, heartbeatMs: timeout.heartbeatMs, ticktimeMs: failover.ticktimeMs },
+    formerHeartbeatMs: timeout.formerHeartbeatMs,
     self,
     contacts,
     store: source.store,
@@ -313,20 +315,11 @@ async function startMetadata(
   onStop('metadata', () => new Promise<void>((resolve) => service.stop(resolve)))
   await nextTurn(timers)
   options.onMetadata(service) // The service starts in this same turn, so any later stop finds it started.
-  const logLater = (): Timer =>
-    timers.after(WAITING_LOG_MS, () => {
-      const awaitsFlags = service.requiredFlags.awaited !== undefined && service.leaderId !== undefined
-      if (!awaitsFlags) log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
-      waiting = logLater()
-    })
-  let waiting = logLater()
-  const started = await new Promise<Result<undefined, ClusterRefusal>>((resolve) => {
-    service.start(START_TIMEOUT_MS, resolve)
-  })
-  waiting.cancel()
+  const started = await startService(service, options)
   if (started.ok) {
     const restored = checkIncarnation(service.current, self, options.startRecord)
     if (restored === undefined && !service.isStandby) await options.startRecord.storeAnnouncement()
+    if (restored === undefined) timeout.follow(service)
     return restored === undefined ? ok(service) : fail(restored)
   }
   switch (started.error.kind) {
@@ -346,6 +339,25 @@ async function startMetadata(
     case 'stopped':
       return fail({ kind: 'bootFailed', text: 'the start was stopped' })
   }
+}
+
+/** Logs periodically while the start waits for other nodes. */
+async function startService(
+  service: MetadataService,
+  { timers, log, contacts }: CoreOptions,
+): Promise<Result<undefined, ClusterRefusal>> {
+  const logLater = (): Timer =>
+    timers.after(WAITING_LOG_MS, () => {
+      const awaitsFlags = service.requiredFlags.awaited !== undefined && service.leaderId !== undefined
+      if (!awaitsFlags) log.warn(WAITING_TEXT, { members: memberStates(service, contacts) })
+      waiting = logLater()
+    })
+  let waiting = logLater()
+  const started = await new Promise<Result<undefined, ClusterRefusal>>((resolve) => {
+    service.start(START_TIMEOUT_MS, resolve)
+  })
+  waiting.cancel()
+  return started
 }
 
 /** Describes why a start is waiting. Undefined if it is not waiting for other nodes. */

@@ -220,12 +220,11 @@ async function openEndpoint(
   }
   try {
     const place = { host: config.clusterHost, port: config.clusterPort, log }
-    const keepaliveMs = (config.netTicktimeSeconds * 1000) / 2
     const onDuplicate = (refusal: DuplicateRefusal) => parts.runtime?.refusedAsCopy(refusal)
     const self = { identity: { id, name, incarnation }, process, onDuplicate }
     const software = { patterns: PATTERN_LIBRARY, releases: { own: VERSION, oldest: PREVIOUS_RELEASE } }
     return await openWhenFree(place, () =>
-      PeerEndpoint.open({ ...place, ...software, cookie, tls, encryption, controlHandler, ...self, keepaliveMs }),
+      PeerEndpoint.open({ ...place, ...software, cookie, tls, encryption, controlHandler, ...self }),
     )
   } catch (error) {
     const reason = errorMessage(error)

@@ -20,7 +20,7 @@ const CATCH_UP_MS = 8
 const SUSPICION_GAP_MS_MAX = 2_500
 /** Enough for a heartbeat to break each control lane, and for two refused connections. */
 const SUSPICION_MS_MAX = 900
-/** Half of `net_ticktime`. A node that was declared down behind a firewall serves until its lease ends. */
+/** Half of `failover_timeout`. A node that was declared down behind a firewall serves until its lease ends. */
 const LEASE_MS = 500
 const SUSPICION_WAIT_MS = 100
 const SUSPICION_POLL_MS = 10

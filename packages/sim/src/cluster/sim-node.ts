@@ -444,7 +444,7 @@ export class SimNode {
       drawSalt: () => random.below(2 ** 32),
       describeError: (error) => this.#describe(error),
       found: (store) => this.#found(this.#options.upgrade.founder(self), store),
-      heartbeatMs,
+      failover: { ticktimeMs: 4 * heartbeatMs, timeoutMs: 4 * heartbeatMs },
       cluster: {
         partitionHandling,
         settings: {

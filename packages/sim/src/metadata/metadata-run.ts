@@ -25,7 +25,7 @@ const FAULTS_MS = 40_000
 const PARTITION_MS = 7_000
 /** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
 const REFUSAL_MS = 10_000
-/** guarantee-limits.md, "Unreachable nodes": half of `net_ticktime`, or two heartbeats, on a clock that is 10 % slow. */
+/** guarantee-limits.md, "Unreachable nodes": half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
 const STALE_MS_MAX = (2 * DEFAULT_CLUSTER_SETTINGS.heartbeatMs) / 0.9
 const FULL_MS_MIN = 2_000
 /** Together these entries exceed the reserve of a simulated Raft log. */

@@ -53,7 +53,7 @@ export class WarrenUnderTest implements ClusterUnderTest {
       await NetworkCluster.start({
         count: nodes,
         nodesPerMachine,
-        settings: [...settings, `net_ticktime = ${ticktimeSeconds}`],
+        settings: [...settings, `net_ticktime = ${ticktimeSeconds}`, `failover_timeout = ${ticktimeSeconds}`],
         ports: workloads.length > 0 ? PORTS : {},
         flags: ['--log-format', 'json'],
         hardware,

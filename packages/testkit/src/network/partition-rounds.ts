@@ -39,7 +39,7 @@ interface RoundsOptions {
   readonly rounds: number
   readonly seed: number
   readonly onRound?: (round: RoundReport) => void
-  /** `net_ticktime` of the nodes; their default when absent. */
+  /** `failover_timeout` of the nodes; their default when absent. */
   readonly ticktimeSeconds?: number
   /** The minimum duration of every cut. Without it, a cut lasts until the nodes react. */
   readonly holdMs?: number
@@ -76,7 +76,7 @@ export interface RoundsResult extends Pick<RoundsOptions, 'mode' | 'nodes' | 'cu
 /** Starts and closes its own cluster. The run ends after a round that does not recover. */
 export async function partitionRounds(options: RoundsOptions): Promise<RoundsResult> {
   const { mode, nodes: count, cuts, seed } = options
-  const ticktime = options.ticktimeSeconds === undefined ? [] : [`net_ticktime = ${options.ticktimeSeconds}`]
+  const ticktime = options.ticktimeSeconds === undefined ? [] : [`failover_timeout = ${options.ticktimeSeconds}`]
   const settings = [...settingsOf(mode, (number) => `rabbit@warren${number}`), ...ticktime]
   const cluster = await NetworkCluster.start({ count, settings, flags: ['--log-format', 'json'] })
   const load = new PartitionLoad(cluster.nodes, seed)

@@ -8,9 +8,9 @@ import type { Operator, Say } from './operator.ts'
 
 const LOOPBACK = ['--amqp-host', '127.0.0.1', '--cluster-host', '127.0.0.1']
 /**
- * Many nodes on one machine compete for the CPU, so they need a longer tick time than the default. RabbitMQ's is 60.
+ * Many nodes on one machine compete for the CPU, so they need a longer failover timeout than the default.
  */
-const CONFIG = 'net_ticktime = 10\n'
+const CONFIG = 'failover_timeout = 10\n'
 const SHOWN = 12
 
 interface ClusterPlan {
