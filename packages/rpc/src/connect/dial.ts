@@ -1,6 +1,6 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
-import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net'
+import type { LookupFunction, Socket } from 'node:net'
 import type { DuplicateRefusal, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
@@ -15,6 +15,7 @@ import type { DialQueue } from './dial-queue.ts'
 import { DialSecurity, type Transport } from './dial-security.ts'
 import type { HostLookups } from './host-lookups.ts'
 import { connectSession } from './http2-connect.ts'
+import { connectTcp } from './tcp-connect.ts'
 
 export type DialError =
   | HandshakeError
@@ -262,11 +263,12 @@ function connect(options: DialOptions, { security, lookup, onStream, onUnconnect
   }
 
   let lane: LaneStream | undefined
-  const socket = connectTcp({ host: address.host, port: address.clusterPort, lookup, noDelay: true })
-  socket.on('error', (error) => {
-    if (lane === undefined) onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) })
-  })
+  const target = { host: address.host, port: address.clusterPort }
+  const socket = connectTcp({ ...target, lookup, lastAddress: options.lookups?.lastAddressOf(target) }, (error) =>
+    onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) }),
+  )
   socket.once('connect', () => {
+    options.lookups?.connected(target, socket.remoteAddress)
     const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
     const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
     const session = connectSession(security.secure(socket), keepaliveMs, isSupervised)

@@ -15,11 +15,15 @@ const HOSTS_MAX = 1024
 type Resolved = (error: NodeJS.ErrnoException | null, addresses: LookupAddress[]) => void
 type SystemLookup = (host: string, options: LookupAllOptions, done: Resolved) => void
 
+type Target = { readonly host: string; readonly port: number }
+
 export class HostLookups {
   readonly #systemLookup: SystemLookup
   readonly #answers = new Map<string, LookupAddress[]>()
   /** The connections that wait, for each host whose lookup is under way. */
   readonly #waiting = new Map<string, Set<Resolved>>()
+  /** By host and port. */
+  readonly #lastAddresses = new Map<string, string | undefined>()
 
   constructor(systemLookup: SystemLookup = lookup) {
     this.#systemLookup = systemLookup
@@ -46,6 +50,16 @@ export class HostLookups {
       for (const each of waiting) each(error, addresses)
     })
     this.#waiting.set(host, waiting)
+  }
+
+  connected({ host, port }: Target, address: string | undefined): void {
+    if (this.#lastAddresses.size >= HOSTS_MAX) this.#lastAddresses.clear()
+    this.#lastAddresses.set(`${host} ${port}`, address)
+  }
+
+  /** The IP address of the last connection to the target. */
+  lastAddressOf({ host, port }: Target): string | undefined {
+    return this.#lastAddresses.get(`${host} ${port}`)
   }
 
   /** A name server that does not respond says nothing about the host, so the previous answer stays. */
