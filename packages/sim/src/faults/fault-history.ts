@@ -16,10 +16,10 @@ import type { World } from '../world/world.ts'
  *   and for ever if it returns with another identity.
  * - `stall`: the process is frozen, or its monotonic clock has jumped.
  * - `partition`: a link of the node is cut, a firewall refuses it, or its messages are delayed.
- * - `degraded`: the disk is throttled, or the link is slow.
+ * - `degraded`: the disk or the link is slow.
  * - `hungDisk`: the disk has been throttled for longer than the pause that must only delay clients.
  * - `corruption`: the disk has corrupted or lost data, which the node may find at any later time.
- * - `recovery`: after an outage of its own or of a majority, the node does not serve yet, the cluster counts it as down, or
+ * - `recovery`: after an outage of its machine or of a majority, the node does not serve yet, the cluster counts it as down, or
  *   the sides of a partition have yet to merge.
  * - `laneBreak`: of a pair of nodes. Their data lane was broken.
  * - `queueDown`, `catchUp`: of a queue. After a fault of a replica, it has no leader yet, or too few replicas in sync.
@@ -45,7 +45,7 @@ export const OUTAGES: readonly Fault[] = ['crash', 'stop', 'stall', 'partition',
 const REPLICA_FAULTS: readonly Fault[] = [...OUTAGES, 'degraded', 'fullDisk']
 /** A recovery or catch-up belongs to a fault only if it begins this soon after it: two detection times, and an election. */
 const ONSET_MS = 3_000
-/** A busy cluster delays a node's messages by this much. */
+/** A busy cluster delays a node's messages and writes by this much. */
 const HEALTHY_LAG_MS = 100
 
 /** A node's place is the name of its process. Each of its former ids has a place of its own. */
@@ -163,10 +163,12 @@ export class FaultHistory {
 
     if (fabric.stalledNode !== node.id) state.lastReceivingMs = nowMs
     const lagMs = Math.max(control.lagMsMax.get(name) ?? 0, nowMs - state.lastReceivingMs)
-    if (lagMs > HEALTHY_LAG_MS || network.hasFaultAt(name)) this.#hold('partition', name)
+    if (lagMs > HEALTHY_LAG_MS || network.conditions.slowChance > 0 || network.hasFaultAt(name))
+      this.#hold('partition', name)
 
     if (disk.throttle === undefined) state.lastWithoutThrottleMs = nowMs
-    if (disk.throttle !== undefined || network.slowLink?.processes.includes(name) === true) this.#hold('degraded', name)
+    const hasSlowDisk = disk.throttle !== undefined || disk.extraDelayMs > HEALTHY_LAG_MS
+    if (hasSlowDisk || network.slowLink?.processes.includes(name) === true) this.#hold('degraded', name)
     if (nowMs - state.lastWithoutThrottleMs > PAUSE_MS_MAX) this.#hold('hungDisk', name)
     if (node.isDiskFull || application?.messageLog.isDiskFull === true) this.#hold('fullDisk', name)
     if (node.hasCorruptData) this.#hold('corruption', name)
@@ -187,8 +189,9 @@ export class FaultHistory {
     if (isUp || !state.hasJoined) return
 
     const sinceMs = this.#world.nowMs - ONSET_MS
-    const { name } = node.process
-    if (this.had(OUTAGES, [name], sinceMs) || this.hadInMajority(OUTAGES, sinceMs)) this.#hold('recovery', name)
+    const machine = node.group.map(({ process }) => process.name)
+    if (this.had(OUTAGES, machine, sinceMs) || this.hadInMajority(OUTAGES, sinceMs))
+      this.#hold('recovery', node.process.name)
   }
 
   #observeQueues(metadata: Metadata): void {

@@ -41,6 +41,8 @@ const MERGE_MS = 4_000
 const REDELIVERY_MS = 4_000
 /** The next reservation of indexes needs a metadata quorum, which may be missing until the workload's faults end. */
 const RESERVATION_MS = 15_000
+/** A message stays lost when the replica that has corrupted it is removed. */
+const WHOLE_RUN_MS = 600_000
 
 /** A refused request ends its channel or connection, depending on the protocol. */
 const CLOSES: readonly RowOutcome[] = ['close', 'closeChannel']
@@ -164,7 +166,7 @@ export const CAUSE_TABLE = {
     outcomes: ['drop', 'nack', 'cancel', ...CLOSES],
     faults: ['corruption'],
     on: ['node', 'replicas'],
-    afterMs: 0,
+    afterMs: WHOLE_RUN_MS,
     paragraph: ['guarantees.md#when-a-message-is-lost', 'corrupts'],
   },
   publisherCrashed: {
