@@ -25,18 +25,22 @@ import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
-import { isRemoval } from './state/recent-definitions.ts'
+import { isRemoval, type Revoked } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
+import { hasCapability } from './upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from './users/old-password.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
+
+/** Changes nothing, but is recorded like a change, unlike `keep`. */
+const RECORD_ONLY = changeTo(() => ({ kind: 'done', changed: false }))
 
 export function decideMergeDefinition(state: MetadataState, merged: MergeDefinition, decide: Decide): Decision {
   const { command, seen, isRecreated, side } = merged
   if (command.kind === 'changeQueue') return decideMergedChange(state, command, merged, decide)
   if (isChangedHere(state, command, seen) || isInUse(state, command, side)) return keep()
   // The deletion is recorded anyway: a node that left that side earlier may still propose the definition.
-  if (isRemoval(command) && !exists(state, command)) return changeTo(() => ({ kind: 'done', changed: false }))
+  if (isRemoval(command) && !exists(state, command)) return RECORD_ONLY
   const removal = isRecreated ? removalOf(command) : undefined
   if (removal === undefined) return decideMerged(state, command, decide)
   if (isInUse(state, removal, side)) return keep()
@@ -105,16 +109,24 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
       return decideSetPolicy(state, command, true)
     case 'setOperatorPolicy':
       return decideSetOperatorPolicy(state, command, true)
+    case 'addVhost':
+      return state.vhosts.has(command.name) && recordsRevocations(state) ? RECORD_ONLY : decide(state, command)
     case 'addUser': {
       const { name, passwordHash, tags } = command
       const known = state.users.get(name)
       const isSame = known?.passwordHash === passwordHash && known.tags.join() === tags.join()
-      if (isSame && hasSameOldPassword(known, command)) return keep()
-      return change((target) => target.putUser(withOldPassword(command, command.oldPassword)))
+      if (!isSame || !hasSameOldPassword(known, command))
+        return change((target) => target.putUser(withOldPassword(command, command.oldPassword)))
+      return recordsRevocations(state) ? RECORD_ONLY : keep()
     }
     default:
       return decide(state, command)
   }
+}
+
+/** MERGE-6. Whether a merged user or vhost is recorded although it is as it was, for the sake of a third side. */
+function recordsRevocations({ featureFlags }: MetadataState): boolean {
+  return hasCapability(featureFlags, 'carriesRevocations')
 }
 
 /** Returns the command that deletes the definition, for the kinds that other definitions can depend on. */
@@ -161,7 +173,18 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
   }
   const isFleeting = isRemoval(definition) && !exists(state, definition)
   const seen = isMerged ? command.seen : [`${proposer} ${sequence}`]
-  state.recent.note(definition, index, seen, isFleeting, replacedPassword(state, definition))
+  state.recent.note(definition, index, seen, isFleeting, revokedBy(state, command))
+}
+
+function revokedBy(state: MetadataState, command: Command): Revoked {
+  if (command.kind !== 'mergeDefinition') {
+    const replaced = replacedPassword(state, command)
+    return replaced === undefined || replaced === '' ? {} : { passwords: [replaced] }
+  }
+  const { formerPasswords = [], deletionId, isRecreated } = command
+  const hashes = new Set([...formerPasswords, ...(revokedBy(state, command.command).passwords ?? [])])
+  const recorded = state.recent.get(definitionKey(command.command) ?? '')?.formerPasswords ?? []
+  return { passwords: [...hashes].filter((hash) => !recorded.includes(hash)), deletionId, isRecreated }
 }
 
 function replacedPassword({ users }: MetadataState, command: Command): string | undefined {

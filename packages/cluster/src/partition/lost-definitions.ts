@@ -125,8 +125,8 @@ export function mergeLostDefinitions(options: MergeOptions, done: (result: Merge
     if (waves.length === 0 && rechecks < RECHECKS_MAX) {
       // A change to a user on the winning side can overtake a proposal, which then has no effect (MERGE-2).
       rechecks += 1
-      const { revocations } = access.current.prepareMerge(definitions, origin)
-      if (revocations.length > 0) waves.push([...revocations])
+      const { revocations, records } = access.current.prepareMerge(definitions, origin)
+      if (revocations.length + records.length > 0) waves.push([...revocations, ...records])
     }
     const wave = waves.shift()
     if (wave === undefined) {

@@ -16,7 +16,7 @@ function saved(origin, definitions = [VHOST, VHOST]) {
 /** `plan` is the result of `Metadata.prepareMerge`. `settle` answers the pending proposals, and returns their kinds. */
 function merging(plan, { bytes = new Uint8Array(0), isOver = () => false } = {}) {
   const { time, log, proposals, replica } = new ScriptedNode()
-  const prepareMerge = vi.fn(() => ({ proposed: [], revocations: [], skipped: [], ...plan }))
+  const prepareMerge = vi.fn(() => ({ proposed: [], revocations: [], records: [], skipped: [], ...plan }))
   const access = { current: { prepareMerge }, propose: replica.propose }
   const results = []
   mergeLostDefinitions({ access, bytes, timers: time, log, isOver }, (result) => results.push(result))

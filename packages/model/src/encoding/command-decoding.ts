@@ -312,7 +312,7 @@ const READERS: Readers = {
   advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)
-    const { seen, isRecreated } = message
+    const { seen, isRecreated, formerPasswords, deletionId } = message
     const side = message.side.map((member) => readNode(embedded<'NodeIncarnation'>(member)))
     return {
       kind: 'mergeDefinition',
@@ -320,6 +320,8 @@ const READERS: Readers = {
       seen,
       isRecreated,
       side,
+      ...(formerPasswords.length > 0 && { formerPasswords }),
+      ...(typeof deletionId === 'string' && { deletionId }),
     }
   },
   settleDefinitions(command) {

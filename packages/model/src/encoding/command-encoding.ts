@@ -73,8 +73,9 @@ const WRITERS: Writers = {
   clearParameter: (command) => ({ clearParameter: command }),
   enableFeatureFlag: (command) => ({ enableFeatureFlag: command }),
   enableAllFeatureFlags: ({ names, nodes }) => ({ enableAllFeatureFlags: { names: [...names], nodes: [...nodes] } }),
-  mergeDefinition({ command, seen, isRecreated, side }) {
-    return { mergeDefinition: { command: writeCommand(command), seen: [...seen], isRecreated, side: [...side] } }
+  mergeDefinition({ command, seen, isRecreated, side, formerPasswords = [], deletionId = null }) {
+    const lists = { seen: [...seen], side: [...side], formerPasswords: [...formerPasswords] }
+    return { mergeDefinition: { command: writeCommand(command), isRecreated, deletionId, ...lists } }
   },
   settleDefinitions: (command) => ({ settleDefinitions: command }),
   standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),

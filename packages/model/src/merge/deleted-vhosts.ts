@@ -7,7 +7,7 @@
 import type { VhostName } from '@warren/kernel'
 import type { MergeDefinition } from '../schema/command.ts'
 import { keyOf } from '../state/partition-rules.ts'
-import type { RecentDefinition } from '../state/recent-definitions.ts'
+import { type RecentDefinition, winningChangeOf } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 
 /** The last deletion of a vhost that was added again. */
@@ -15,7 +15,7 @@ export interface VhostDeletion extends NonNullable<RecentDefinition['deletion']>
   readonly name: VhostName
 }
 
-interface LosingSide {
+export interface LosingSide {
   readonly definitions: readonly MergeDefinition[]
   readonly vhostDeletions: readonly VhostDeletion[]
   /** The first Raft index at which the two histories may differ. */
@@ -28,22 +28,36 @@ export function vhostDeletionsOf(recent: MetadataState['recent']): readonly Vhos
   )
 }
 
+/** The identifier of the losing side's deletion of the vhost, unless the winning side has it. */
+export function unknownVhostDeletion(
+  { recent }: MetadataState,
+  { command, seen }: MergeDefinition,
+  { vhostDeletions, fork }: LosingSide,
+): string | undefined {
+  if ((command.kind !== 'deleteVhost' && command.kind !== 'addVhost') || !Number.isFinite(fork)) return undefined
+  const undone = vhostDeletions.find(({ name, changedAt }) => name === command.name && changedAt >= fork)
+  const deletion = command.kind === 'deleteVhost' ? seen.at(-1) : undone?.id
+  return recent.get(keyOf('vhost', command.name))?.seen.includes(deletion ?? '') === true ? undefined : deletion
+}
+
 /** MERGE-5. The revocations that follow from a change that is not merged. Empty unless it has deleted a vhost. */
 export function revocationsInVhost(
-  { recent, permissions, users }: MetadataState,
-  { command, seen, side }: MergeDefinition,
-  { definitions, vhostDeletions, fork }: LosingSide,
+  state: MetadataState,
+  merged: MergeDefinition,
+  losingSide: LosingSide,
 ): readonly MergeDefinition[] {
-  if ((command.kind !== 'deleteVhost' && command.kind !== 'addVhost') || !Number.isFinite(fork)) return []
-  const { name: vhost } = command
-  const undone = vhostDeletions.find(({ name, changedAt }) => name === vhost && changedAt >= fork)
-  const deletion = command.kind === 'deleteVhost' ? seen.at(-1) : undone?.id
+  const { recent, permissions, users } = state
+  const { command, seen, side } = merged
+  const { definitions, fork } = losingSide
+  const deletion = unknownVhostDeletion(state, merged, losingSide)
+  if (deletion === undefined || !('name' in command)) return []
+  const vhost = command.name as VhostName // Only a command about a vhost has such a deletion.
   const own = recent.get(keyOf('vhost', vhost))
-  if (deletion === undefined || own?.seen.includes(deletion) === true) return []
 
   const changeOf = (user: string): RecentDefinition | undefined => recent.get(keyOf('permissions', user, vhost))
   const isRepeated = [...users.keys()].some((user) => changeOf(user)?.seen.includes(deletion))
-  const keepsNewGrants = isRepeated || (own?.changedAt ?? 0) >= fork
+  const isAnotherVhost = own !== undefined && own.changedAt >= fork && !seen.includes(winningChangeOf(own))
+  const keepsNewGrants = isRepeated || isAnotherVhost
   const grantedAgain = new Set(
     definitions.flatMap(({ command: lost }) =>
       lost.kind === 'setPermissions' && lost.vhost === vhost ? lost.user : [],

@@ -13,7 +13,9 @@ import { forkIndex, type LineageStart } from '../history/lineage.ts'
 import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
+import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
+import { asRecord, type RevokingSide, withRevoked } from './carried-revocations.ts'
 import { revocationsInVhost, type VhostDeletion, vhostDeletionsOf } from './deleted-vhosts.ts'
 import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
@@ -37,6 +39,8 @@ export interface PreparedMerge {
   readonly proposed: readonly MergeDefinition[]
   /** The part of `proposed` that overrides the winning side (MERGE-2, MERGE-5). */
   readonly revocations: readonly MergeDefinition[]
+  /** The part of `proposed` that changes nothing, and only records the losing side's revocations (MERGE-6). */
+  readonly records: readonly MergeDefinition[]
   /** The definitions that may be new to the winning side, but cannot be merged safely (MERGE-1, MERGE-3). */
   readonly skipped: readonly MergeDefinition[]
 }
@@ -61,41 +65,61 @@ export function prepareMerge(
   const fork = origin === undefined ? Number.POSITIVE_INFINITY : forkIndex(state.lineages, origin.lineages)
   // A node that was only behind has no changes of its own, but its records may be older than the discarded ones.
   const isBehind = origin !== undefined && origin.appliedIndex < fork
-  if (isBehind && recent.sharedUpTo > origin.appliedIndex) return { proposed: [], revocations: [], skipped: [] }
+  if (isBehind && recent.sharedUpTo > origin.appliedIndex)
+    return { proposed: [], revocations: [], records: [], skipped: [] }
   const isOutdated = recent.sharedUpTo >= fork
   const isSiteLoss = (origin?.promotions ?? 0) < state.sites.promotions
-  const formerPasswords = new Map(origin?.formerPasswords)
   const known = definitions.filter((definition) => recent.hasLastChangeOf(definition))
   const knownChanges = new Set(
     definitions.flatMap(({ command: { kind }, seen }) => (kind === 'addUser' || kind === 'addVhost' ? seen : [])),
   )
+  const losingSide = losingSideOf(definitions, origin, fork)
   const proposed: MergeDefinition[] = []
   const revocations: MergeDefinition[] = []
+  const records: MergeDefinition[] = []
   const skipped: MergeDefinition[] = []
   const addressed = withOwnUids(state, withoutKnownDeletions(withoutUndoneDeletions(definitions), known))
   for (const lost of withPositionsFirst(state, withNamesFreedFirst(state, addressed))) {
-    const merged = recent.withSharedChanges(withoutUnsupportedOldPassword(state, lost))
+    const merged = withRevoked(state, recent.withSharedChanges(withoutUnsupportedOldPassword(state, lost)), losingSide)
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
-    const hashes = (command.kind === 'addUser' && formerPasswords.get(command.name)) || []
-    const hasSameTags = hashes.length === lost.seen.length
-    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags, isOutdated }
-    const revocation = isConflict || isOutdated ? asRevocation(state, merged, user) : undefined
+    const { formerPasswords: hashes = [] } = merged
+    const hasSameTags = hashes.length === lost.seen.length && hashes.length < SEEN_MAX
+    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
     const widensAccess =
       liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)
+    const revocation = isConflict || isOutdated || widensAccess ? asRevocation(state, merged, user) : undefined
     const isSafe = !isOutdated && !widensAccess && !(isSiteLoss && mayHarmQueues(state, merged))
+    const isVhostKept = keepsVhost(state, merged, isSafe && !isConflict)
+    const record =
+      isSafe && revocation === undefined && (isConflict || isVhostKept) ? asRecord(state, merged) : undefined
+    const cleared = isVhostKept ? revocationsInVhost(state, merged, losingSide) : []
     if (revocation !== undefined) revocations.push(revocation)
-    if (revocation !== undefined || isSafe) proposed.push(revocation ?? merged)
+    if (record !== undefined) records.push(record)
+    revocations.push(...cleared)
+    proposed.push(...cleared) // Once the deletion is recorded, no node repeats these.
+    if (revocation !== undefined || isSafe) proposed.push(revocation ?? record ?? merged)
     else if (!recent.hasLastChangeOf(merged)) skipped.push(merged)
-
-    if (command.kind !== 'deleteVhost' && command.kind !== 'addVhost') continue
-    const isVhostKept =
-      !isSafe || isConflict || isInUse(state, { kind: 'deleteVhost', name: command.name }, merged.side)
-    const losingSide = { definitions, fork, vhostDeletions: origin?.vhostDeletions ?? [] }
-    for (const cleared of isVhostKept ? revocationsInVhost(state, merged, losingSide) : []) {
-      revocations.push(cleared)
-      proposed.push(cleared)
-    }
   }
-  return { proposed, revocations, skipped }
+  return { proposed, revocations, records, skipped }
+}
+
+/** True for the change of a vhost that does not delete the winning side's vhost, nor therefore its permissions. */
+function keepsVhost(state: MetadataState, { command, isRecreated, side }: MergeDefinition, applies: boolean): boolean {
+  if (command.kind !== 'deleteVhost' && command.kind !== 'addVhost') return false
+  if (!state.vhosts.has(command.name)) return false
+  const deletes = command.kind === 'deleteVhost' || isRecreated
+  return !applies || !deletes || isInUse(state, { kind: 'deleteVhost', name: command.name }, side)
+}
+
+function losingSideOf(
+  definitions: readonly MergeDefinition[],
+  origin: MergeOrigin | undefined,
+  fork: number,
+): RevokingSide {
+  const userDeletions = new Map<string, string | undefined>()
+  for (const { command, seen } of definitions)
+    if (command.kind === 'deleteUser') userDeletions.set(command.name, seen.at(-1))
+  const { formerPasswords, vhostDeletions = [] } = origin ?? {}
+  return { definitions, fork, formerPasswords: new Map(formerPasswords), userDeletions, vhostDeletions }
 }

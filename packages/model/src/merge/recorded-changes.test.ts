@@ -50,7 +50,7 @@ describe('a change is recorded for a merge', () => {
     ['if it removes a durable binding', () => unbind('x', 'q'), 1],
     ['unless it removes a transient binding', () => unbind('x', 'transient'), 0],
     ['if another side has removed a binding that never existed here', () => merged(unbind('x', 'missing')), 1],
-    ['unless another side has the same user', () => merged(addUser('one')), 0],
+    ['if another side has the same user (MERGE-6)', () => merged(addUser('one')), 1],
   ])('%s', (_, command, count) => {
     const replica = clusterAfter(existing)
     replica.do(command(replica))

@@ -204,7 +204,7 @@ describe('a winning side that has forgotten changes (MERGE-1)', () => {
     const { won } = partitionWith([], [setTags()])
     won.do({ kind: 'settleDefinitions', upTo: 0, sharedUpTo })
     const origin = { lineages: [{ lineage: 7, since: FORK }], appliedIndex, formerPasswords: [] }
-    const expected = { proposed: [], revocations: [], skipped: [], ...(list && { [list]: [exchange] }) }
+    const expected = { proposed: [], revocations: [], records: [], skipped: [], ...(list && { [list]: [exchange] }) }
     expect(won.metadata.prepareMerge([exchange], origin)).toEqual(expected)
   })
 
@@ -213,7 +213,7 @@ describe('a winning side that has forgotten changes (MERGE-1)', () => {
     const fork = partition.won.index
     partition.merge()
     partition.won.do({ kind: 'settleDefinitions', upTo: 0, sharedUpTo: fork })
-    expect(partition.prepare()).toEqual({ proposed: [], revocations: [], skipped: [] })
+    expect(partition.prepare()).toEqual({ proposed: [], revocations: [], records: [], skipped: [] })
   })
 })
 

@@ -11,7 +11,6 @@ import { compilePattern } from '../patterns/pattern.ts'
 import type { Command, MergeDefinition } from '../schema/command.ts'
 import type { OldPassword, UserRecord } from '../schema/record.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
-import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from '../users/old-password.ts'
@@ -23,22 +22,20 @@ export interface LostUser {
   readonly isReplaced: boolean
   /** Each of the losing side's changes replaced the password, so that side has removed no tag. */
   readonly hasSameTags: boolean
-  /** The winning side has forgotten changes that the losing side may lack (MERGE-1). */
-  readonly isOutdated: boolean
 }
 
 /** Returns a definition that takes effect despite a conflict, or undefined if `merged` revokes nothing. */
 export function asRevocation(
   state: MetadataState,
   merged: MergeDefinition,
-  { formerPasswords, isReplaced, hasSameTags, isOutdated }: LostUser,
+  { formerPasswords, isReplaced, hasSameTags }: LostUser,
 ): MergeDefinition | undefined {
   const { users, recent } = state
   const { command } = merged
   if (recent.hasLastChangeOf(merged)) return undefined
   const own = recent.get(definitionKey(command) ?? '')
   const unseen = (own?.seen ?? []).filter((change) => !merged.seen.includes(change))
-  const overriding = { ...merged, seen: [...unseen.slice(-1), ...merged.seen.slice(1 - SEEN_MAX)] }
+  const overriding = { ...merged, seen: recent.seenAfterConflict(merged) }
   if (command.kind !== 'addUser' && command.kind !== 'deleteUser') {
     const restriction = restrictedPermissions(state, command)
     return restriction && { ...overriding, command: restriction }
@@ -49,11 +46,7 @@ export function asRevocation(
   const isAnotherUser = own?.deletion !== undefined && unseen.includes(own.deletion.id)
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
-  // A side that got the user from a third side's merge lacks the hashes that the third side replaced. Its password is
-  // still the newer one if it knows every change of the winning side except a last one, which only set the tags.
-  const lacksOnlyTags = !isOutdated && own?.command.kind === 'setUserTags' && own.seen.length > 1 && unseen.length === 1
-  const isSuperseded = lacksOnlyTags || formerPasswords.includes(user.passwordHash)
-  const isFormer = isSuperseded && !own?.formerPasswords?.includes(command.passwordHash)
+  const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
   const { passwordHash } = isFormer ? command : user
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
   const oldPassword = isAnotherUser && !isFormer ? user.oldPassword : commonOldPassword(user, command, passwordHash)

@@ -348,6 +348,7 @@ const mergeCommand: fc.Arbitrary<Command> = fc
     seen: [`${seen}`],
     isRecreated,
     side,
+    ...(seen === 0 && { formerPasswords: ['hash'], deletionId: 'deletion' }),
   }))
 
 /** Commands about exchanges, queues and bindings twice as often as the others. */

@@ -342,6 +342,10 @@ export interface MergeDefinition {
    * The incarnations that last ran on the losing side. A queue that still waits for one of them is unused on this side.
    */
   readonly side: readonly { readonly node: NodeId; readonly incarnation: Incarnation }[]
+  /** MERGE-6. The hashes that the losing side's changes of the user have replaced. Absent if there are none. */
+  readonly formerPasswords?: readonly string[]
+  /** MERGE-6. The change by which the losing side deleted the user or vhost, and so its permissions. */
+  readonly deletionId?: string
 }
 
 /** Reports that all members have the log up to `upTo`, so the changes before it never need merging. */

@@ -32,9 +32,21 @@ export interface RecentDefinition {
   readonly formerPasswords?: readonly string[] | undefined
 }
 
+/** What a change has revoked, beyond what its command shows. */
+export interface Revoked {
+  /** The hashes that the change replaces or deletes, including those of the changes that were merged with it. */
+  readonly passwords?: readonly string[]
+  /** As in `MergeDefinition`. */
+  readonly deletionId?: string | undefined
+  /** A merge deletes the user or vhost and adds it again, so an earlier deletion is no longer the last. */
+  readonly isRecreated?: boolean
+}
+
 /** The most definitions to remember that were created and deleted again. */
 const FLEETING_MAX = 10_000
 export const SEEN_MAX = 256
+/** Joins the winning and the losing change in the identifier of a resolved conflict. No proposer's name contains it. */
+const JOINED = '+'
 
 export class RecentDefinitions {
   /**
@@ -85,6 +97,15 @@ export class RecentDefinitions {
     return this.get(definitionKey(command) ?? '')?.seen.includes(seen.at(-1) ?? '') === true
   }
 
+  /**
+   * The `seen` of a definition that resolves a conflict. It ends with an identifier that every node derives alike, because
+   * the result is neither side's version: a third side that has only one of the two must not count it as known.
+   */
+  seenAfterConflict({ command, seen }: MergeDefinition): readonly string[] {
+    const own = this.get(definitionKey(command) ?? '')?.seen.findLast((change) => !seen.includes(change))
+    return own === undefined ? seen : [own, ...seen.slice(2 - SEEN_MAX), own + JOINED + seen.at(-1)]
+  }
+
   /** Adds the shared changes that the losing side has already discarded. They would otherwise count as conflicts. */
   withSharedChanges(merged: MergeDefinition): MergeDefinition {
     const shared = this.lastChanges(definitionKey(merged.command) ?? '', this.sharedUpTo)
@@ -95,9 +116,8 @@ export class RecentDefinitions {
   /**
    * Records a change. `seen` ends with its identifier, after those of the changes that were merged with it.
    * `isFleeting` marks a definition that another side created and deleted, and that never existed on this one.
-   * `formerPassword` is the hash that the change replaces or deletes, if any.
    */
-  note(command: Command, changedAt: number, seen: readonly string[], isFleeting = false, formerPassword = ''): void {
+  note(command: Command, changedAt: number, seen: readonly string[], isFleeting = false, revoked: Revoked = {}): void {
     const key = definitionKey(command)
     if (key === undefined) return
     const known = this.#definitions.get(key)
@@ -110,10 +130,12 @@ export class RecentDefinitions {
     const wasDeleted = known !== undefined && (known.isRecreated || deletes(known.command))
     const before = [...gone, ...(known?.seen ?? [])].filter((name) => !seen.includes(name))
     const names = [...before, ...seen].slice(-SEEN_MAX)
-    const deletion = known === undefined ? undefined : lastDeletion(known, command)
-    const isRecreated = wasDeleted && !deletes(command)
+    const { deletionId, passwords = [] } = revoked
+    const deletion = deletionId === undefined ? lastDeletion(known, command, revoked) : { id: deletionId, changedAt }
+    // A vhost is deleted again only by the side that has deleted it, because its queues may have messages.
+    const isRecreated = (wasDeleted && !deletes(command)) || (deletionId !== undefined && command.kind === 'addUser')
     const earlier = known?.formerPasswords
-    const formerPasswords = formerPassword === '' ? earlier : [...(earlier ?? []), formerPassword].slice(-SEEN_MAX)
+    const formerPasswords = passwords.length === 0 ? earlier : [...(earlier ?? []), ...passwords].slice(-SEEN_MAX)
     this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated, deletion, formerPasswords })
     const [oldest] = this.#fleeting.size > FLEETING_MAX ? this.#fleeting : []
     if (oldest !== undefined) this.#forget(oldest)
@@ -167,15 +189,24 @@ export class RecentDefinitions {
   }
 }
 
+/** The last change, or if that has resolved a conflict, the change that won. */
+export function winningChangeOf({ seen }: RecentDefinition): string {
+  return seen.at(-1)?.split(JOINED)[0] ?? ''
+}
+
 export function memberKey(id: NodeId): string {
   return keyOf('member', id)
 }
 
 /** The `deletion` of the record in which `command` follows `known`. */
-function lastDeletion(known: RecentDefinition, { kind }: Command): RecentDefinition['deletion'] {
-  if (kind === 'changePassword' || kind === 'endPasswordOverlap' || kind === 'setUserTags') return known.deletion
-  // Only a merge adds a user that exists, and the other side may have deleted that user again.
-  const id = (kind === 'addUser' || kind === 'addVhost') && deletes(known.command) ? known.seen.at(-1) : undefined
+function lastDeletion(
+  known: RecentDefinition | undefined,
+  command: Command,
+  { isRecreated }: Revoked,
+): RecentDefinition['deletion'] {
+  if (known === undefined || deletes(command)) return undefined
+  if (!deletes(known.command)) return isRecreated === true ? undefined : known.deletion
+  const id = command.kind === 'addUser' || command.kind === 'addVhost' ? known.seen.at(-1) : undefined
   return id === undefined ? undefined : { id, changedAt: known.changedAt }
 }
 

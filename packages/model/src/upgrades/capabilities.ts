@@ -45,6 +45,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
   },
+  carriesRevocations: {
+    flag: WARREN_0_8,
+    without: 'A merge records what the losing side has revoked only if it changes the user on the winning side.',
+  },
   ownFailoverTimeout: { flag: WARREN_0_8, without: 'Failover and leases follow net_ticktime.' },
   passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
   shovelBacklogs: {

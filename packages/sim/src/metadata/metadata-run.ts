@@ -144,10 +144,26 @@ export class MetadataRun {
   /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */
   async #partition(): Promise<void> {
     const cluster = this.#cluster
+    const discNodes = this.#nodes.filter(({ role }) => role === 'disc')
+    const [early, late, ...rest] = this.#world.seed % 2 === 0 ? discNodes : discNodes.toReversed()
     await cluster.pass(PARTITION_MS)
-    cluster.isolate([cluster.pickNode()])
+    const isThreeWay = early !== undefined && late !== undefined && rest.length > 0
+    cluster.isolate([isThreeWay ? early.id : cluster.pickNode()])
+    await cluster.pass(PARTITION_MS)
+    if (isThreeWay) await this.#mergeInStages(early, late, rest)
+    cluster.network.healAll()
+  }
+
+  /** MERGE-6. A third side splits off, and loses to the side that split off first, which then loses to the rest. */
+  async #mergeInStages(early: MetadataNode, late: MetadataNode, rest: readonly MetadataNode[]): Promise<void> {
+    const cluster = this.#cluster
+    early.node.idleConnections = 1
+    for (const { node } of rest) node.idleConnections = 2
+    cluster.isolate([late.id])
     await cluster.pass(PARTITION_MS)
     cluster.network.healAll()
+    cluster.isolate([early.id, late.id])
+    await cluster.pass(PARTITION_MS)
   }
 
   /** Random faults rarely keep a disk full until the Raft log's writes block. */

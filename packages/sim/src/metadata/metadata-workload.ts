@@ -19,6 +19,8 @@ type Revocation = Confirmed & { isMerged(): boolean }
 /** The prefix of names that are used once. */
 const ONCE = 'once-'
 const FIRST_PASSWORD = 'first'
+/** The most changes that another side makes to a user whose access is being revoked. */
+const CONFLICTS_MAX = 3
 const ROOT = '/' as VhostName
 
 export class MetadataWorkload {
@@ -173,18 +175,20 @@ export class MetadataWorkload {
     })
   }
 
-  /** Revokes the oldest user's access while a node of another side changes its tags or rotates its password (MERGE-2). */
+  /** Revokes a user's access while a node of another side changes its tags or rotates its password (MERGE-2, MERGE-6). */
   #revoke(node: MetadataNode): void {
     const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
-    const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.current.user(user)))
+    // A side that has split off earlier lacks the newest users.
+    const name = [...this.#toRevoke].findLast((user) =>
+      [node, other].every((each) => each?.service?.current.user(user)),
+    )
     if (other === undefined || name === undefined) return
     this.#toRevoke.delete(name)
-    const rotation: Command = { kind: 'changePassword', name, passwordHash: 'second', keepOldUntilMs: 1 }
-    this.#propose(
-      other,
-      this.#world.chance(0.5) ? rotation : { kind: 'setUserTags', name, tags: ['monitoring'] },
-      () => {},
-    )
+    for (let changes = 1 + this.#world.random.below(CONFLICTS_MAX); changes > 0; changes -= 1) {
+      const rotation: Command = { kind: 'changePassword', name, passwordHash: `other-${changes}`, keepOldUntilMs: 1 }
+      const tagging: Command = { kind: 'setUserTags', name, tags: [`tag-${changes}`] }
+      this.#propose(other, this.#world.chance(0.3) ? rotation : tagging, () => {})
+    }
     const deletes = this.#world.chance(0.5)
     const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
     this.#propose(node, command, (outcome) => {

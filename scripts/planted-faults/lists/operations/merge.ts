@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const MODEL_TEST = 'packages/model/src/merge-definition.test.ts'
+const SIDES_TEST = 'packages/model/src/merge/many-sides.test.ts'
 const STREAM_TEST = 'packages/streams/src/stream-salvage.test.ts'
 const REPUBLISHER = 'packages/streams/src/salvage/stream-republisher.ts'
 
@@ -32,6 +33,21 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'packages/model/src/users/old-password.test.ts', {
     'conflict-restores-an-old-password': ['isAnotherUser && !isFormer', 'true', 'MERGE-2'],
     'conflict-extends-an-overlap': ['Math.min(acceptedUntilMs', 'Math.max(acceptedUntilMs'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge-definition.ts', 'test/sim/metadata.test.ts', {
+    'third-side-restores-a-former-password': ['new Set([...formerPasswords, ', 'new Set([', 'MERGE-6'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge/carried-revocations.ts', SIDES_TEST, {
+    'third-side-restores-a-tag': [' || recent.hasLastChangeOf(merged)) return', ' || true) return', 'MERGE-6'],
+    'third-side-restores-a-permission-of-a-deleted-user': ['userDeletion ?? ', '', 'MERGE-6'],
+    'third-side-restores-a-permission-in-a-deleted-vhost': [
+      ' ?? unknownVhostDeletion(state, lost, side)',
+      '',
+      'MERGE-6',
+    ],
+  }),
+  ...faultsIn('merge', 'packages/model/src/state/recent-definitions.ts', SIDES_TEST, {
+    'resolved-conflict-passes-for-the-losing-version': [', own + JOINED + seen.at(-1)]', ']', 'MERGE-6'],
   }),
   ...faultsIn('merge', 'packages/salvage/src/file-attempts.ts', 'packages/salvage/src/salvager.test.ts', {
     'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],

@@ -1,0 +1,57 @@
+/**
+ * MERGE-6 The winning side records what the losing side has revoked, also if it never had that access or keeps its own
+ * version. It may later lose to a third side that still has the password, tag or permission.
+ */
+import type { MergeDefinition } from '../schema/command.ts'
+import type { MetadataState } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
+import { type LosingSide, unknownVhostDeletion } from './deleted-vhosts.ts'
+
+export interface RevokingSide extends LosingSide {
+  readonly formerPasswords: ReadonlyMap<string, readonly string[]>
+  /** The identifier of the last deletion of each user that the losing side has deleted. */
+  readonly userDeletions: ReadonlyMap<string, string | undefined>
+}
+
+/** Adds the revocations that the definition's command does not show. */
+export function withRevoked(state: MetadataState, lost: MergeDefinition, side: RevokingSide): MergeDefinition {
+  const { command, isRecreated } = lost
+  const isUser = command.kind === 'addUser' || command.kind === 'deleteUser'
+  const formerPasswords = isUser ? side.formerPasswords.get(command.name) : undefined
+  const userDeletion = isUser && isRecreated ? side.userDeletions.get(command.name) : undefined
+  const deletionId = hasCapability(state.featureFlags, 'carriesRevocations')
+    ? (userDeletion ?? unknownVhostDeletion(state, lost, side))
+    : undefined
+  return { ...lost, ...(formerPasswords && { formerPasswords }), ...(deletionId !== undefined && { deletionId }) }
+}
+
+/**
+ * For a change that the winning side does not take: a definition that only records it, and leaves the winning side's user or
+ * vhost as it is. Undefined if there is nothing to record.
+ */
+export function asRecord(state: MetadataState, merged: MergeDefinition): MergeDefinition | undefined {
+  const { recent, featureFlags, users, vhosts } = state
+  if (!hasCapability(featureFlags, 'carriesRevocations') || recent.hasLastChangeOf(merged)) return undefined
+  const { deletionId, ...rest } = merged
+  const { command } = merged
+  const record = { ...rest, seen: recent.seenAfterConflict(merged), isRecreated: false }
+
+  if (command.kind === 'addUser' || command.kind === 'deleteUser') {
+    const user = users.get(command.name)
+    return {
+      ...record,
+      command: user === undefined ? { kind: 'deleteUser', name: command.name } : { kind: 'addUser', ...user },
+    }
+  }
+  if (command.kind !== 'addVhost' && command.kind !== 'deleteVhost') return undefined
+  const vhost = vhosts.get(command.name)?.record
+  if (vhost !== undefined) return { ...merged, ...record, command: { kind: 'addVhost', ...vhost } }
+  if (deletionId === undefined) return undefined
+  // A vhost that the losing side has added again must stay a conflict for a third side, which may be using it.
+  const upToDeletion = { ...merged, seen: merged.seen.slice(0, merged.seen.indexOf(deletionId) + 1 || undefined) }
+  return {
+    ...record,
+    seen: recent.seenAfterConflict(upToDeletion),
+    command: { kind: 'deleteVhost', name: command.name },
+  }
+}
