@@ -20,6 +20,13 @@ test('nothing that either side of a partition confirmed is lost', async () => {
   )
 })
 
+test('the messages of a stream that two losing replicas have saved are republished once', async () => {
+  await holdSeeds(
+    seedsWith(5, ({ losesMajority }) => losesMajority),
+    (seed) => new SalvageRun(seed).run(),
+  )
+})
+
 test('a seed is a whole partition: it comes out the same each time', async () => {
   expect(await new SalvageRun(7).run()).toEqual(await new SalvageRun(7).run())
 })

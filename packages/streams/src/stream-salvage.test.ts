@@ -7,7 +7,7 @@ import { StreamCluster } from '../test-support/stream-cluster.ts'
 const messages = (text: string, ...ids: number[]) => ids.map((id) => [id, `${text}${id}`] as const)
 
 /** All nodes have m1. Only a and e, the losing side, have `lost`. `merge` brings them back. */
-async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p') {
+async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p', lostLater = []) {
   const cluster = await StreamCluster.open('abcde')
   const send = async (node, entries) => {
     cluster.append(node, publisher, entries)
@@ -16,6 +16,7 @@ async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p') {
   await send('a', messages('m', 1))
   for (const node of 'bcd') cluster.hold('a', node)
   await send('a', lost)
+  if (lostLater.length > 0) await send('a', lostLater)
   for (const node of 'ea') await cluster.crash(node)
   for (const name of 'ae') {
     const { dataDisk, metadata } = cluster.queues.node(name)
@@ -96,6 +97,25 @@ test('a salvaged message is stored if the publisher takes its id after the searc
   await merge()
   expect(await stored()).toBe('m1 m2 m3 m4')
 })
+
+test.each([
+  ['a named publisher', 'p', 'ae'],
+  ['a named publisher', 'p', 'ea'],
+  ['an unnamed publisher', '', 'ae'],
+  ['an unnamed publisher', '', 'ea'],
+])(
+  'messages of %s (%j) are stored once if %s have saved different parts (REPUBLISH-4)',
+  async (_, publisher, order) => {
+    const { cluster, send, stored } = await partitioned(messages('m', 2), publisher, messages('m', 3, 4))
+    await send(messages('m', 5))
+    await cluster.flipByte('e', 'm2')
+    for (const node of order) {
+      await cluster.restart(node)
+      await cluster.seconds(2)
+    }
+    expect((await stored()).split(' ').sort()).toEqual(['m1', 'm2', 'm3', 'm4', 'm5'])
+  },
+)
 
 test('messages wait while the stream has stricter retention than on the losing side', async () => {
   const { cluster, merge, stored } = await partitioned()

@@ -34,3 +34,12 @@ test('a lock that is not renewed ends', async () => {
   time.ms = 30_000
   expect(await two.take(QUEUE)).toBe(true)
 })
+
+test('a lock stays between the files of a set, unless one of them has to wait', async () => {
+  const { one, two } = twoNodes()
+
+  await one.whileHeld(QUEUE, async () => 1, true)
+  expect(await two.take(QUEUE), 'between two files').toBe(false)
+  await one.whileHeld(QUEUE, async () => 'no space', true)
+  expect(await two.take(QUEUE), 'after a file that waits').toBe(true)
+})

@@ -1,6 +1,6 @@
 /**
- * BACKFILL-2 Only one node at a time republishes to a queue or stream with a limit, so that two nodes do not count on the same
- * free space. The queue's leader grants the lock.
+ * BACKFILL-2 Only one node at a time republishes to a queue with a limit or to a stream, so that two nodes do not count on
+ * the same free space, nor send the same messages at once. The queue's leader grants the lock.
  */
 import { answerPeers, askPeer, jsonObject, type MetadataAccess, type RequestType } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type QueueUid } from '@warren/kernel'
@@ -52,10 +52,24 @@ export class RepublishLocks {
     await this.#ask(queue, true)
   }
 
-  /** Returns the result of `act`, or the reason why it was not called. */
-  async whileHeld<Value>(queue: QueueRecord, act: () => Promise<Value>): Promise<Value | string> {
+  /**
+   * Returns the result of `act`, or the reason why it was not called. With `isContinued`, the lock stays for the caller's
+   * next call, unless `act` fails or returns a reason itself.
+   */
+  async whileHeld<Value>(
+    queue: QueueRecord,
+    act: () => Promise<Value | string>,
+    isContinued = false,
+  ): Promise<Value | string> {
     if (!(await this.take(queue))) return NOT_LOCKED
-    return act().finally(() => this.release(queue))
+    let isKept = false
+    try {
+      const value = await act()
+      isKept = isContinued && typeof value !== 'string'
+      return value
+    } finally {
+      if (!isKept) await this.release(queue)
+    }
   }
 
   #ask({ uid, leader }: QueueRecord, isRelease: boolean): Promise<boolean> {

@@ -35,6 +35,8 @@ const SALVAGE_MS_MAX = 1_200_000
 const REPUBLISH_MS = 1_500
 /** About the time until the nodes notice that a partition has healed. */
 const BUSY_MS = 500
+/** More than all other nodes have together. */
+const WINNER_CONNECTIONS = 1_000
 
 interface SalvagePlan {
   /** Whether clients use other queues than those of the loss probe. */
@@ -46,6 +48,8 @@ interface SalvagePlan {
   readonly lastsDay: boolean
   /** Whether a node that has no message alone fails for good after the merge. */
   readonly removesNode: boolean
+  /** One of three nodes wins, so two replicas of the stream save the same messages. */
+  readonly losesMajority: boolean
 }
 
 function drawPlan(world: World): SalvagePlan {
@@ -57,6 +61,7 @@ function drawPlan(world: World): SalvagePlan {
     isOrderly: removesNode || world.chance(0.3),
     lastsDay: !removesNode && world.chance(0.25),
     removesNode,
+    losesMajority: hasWork && world.chance(0.25),
   }
 }
 
@@ -107,11 +112,11 @@ export class SalvageRun {
 
   async #runWorkload(): Promise<SalvageRunReport> {
     const [world, cluster] = [this.#world, this.#cluster]
-    const { hasWork, salvage, removesNode } = this.plan
+    const { hasWork, salvage, removesNode, losesMajority } = this.plan
     world.note('plan', this.plan)
-    const size = world.pick(removesNode ? [3, 4, 5] : [2, 2, 3, 3, 4, 5])
+    const size = losesMajority ? 3 : world.pick(removesNode ? [3, 4, 5] : [2, 2, 3, 3, 4, 5])
     await cluster.form({ onServing: (host) => this.#serve(host) }, size)
-    this.#stream?.declare()
+    this.#stream?.declare(losesMajority ? size : world.pick([1, 2, 3, 5, 5]))
     await this.#declareMissing()
     this.#stream?.startPublishers(() => this.#isOver)
     this.#cluster.faults.upgrade.schedule()
@@ -152,6 +157,7 @@ export class SalvageRun {
     for (const { messages } of host.salvager?.facts() ?? []) this.#counts.kept += messages
     if (!this.plan.hasWork) return
     watchRepublishing(host, this.#ledger)
+    this.#stream?.varyForks(host)
     new SalvageClients(host.nextName('p'), {
       world: this.#world,
       ledger: this.#ledger,
@@ -208,7 +214,8 @@ export class SalvageRun {
     await this.#work(world.between(100, 600))
     const machines = [...new Set(this.#nodes.map(({ group }) => group))]
     const drawn = machines.filter(() => world.chance(0.5))
-    const isSplit = drawn.length > 0 && drawn.length < machines.length
+    const { losesMajority } = this.plan
+    const isSplit = !losesMajority && drawn.length > 0 && drawn.length < machines.length
     const part = (isSplit ? drawn.flat() : (world.pick(machines) ?? [])).map(({ id }) => id)
     this.#haveRoundsOverlapped ||= this.#round > 0 && !this.#isAllPublished()
     this.#stream?.partitionBegins()
@@ -216,7 +223,7 @@ export class SalvageRun {
     this.#isCut = true
     for (const [id, node] of cluster.nodes) {
       this.#sides.set(id, `${part.includes(id) ? 'right' : 'left'} ${this.#round}`)
-      node.idleConnections = world.random.below(10)
+      node.idleConnections = losesMajority && part.includes(id) ? WINNER_CONNECTIONS : world.random.below(10)
     }
     world.note('cut', part)
     cluster.isolate(part)

@@ -3,9 +3,10 @@
  *
  * 1. The stream has every message that was confirmed on any side.
  * 2. A message that a publisher always sends with the same id is stored once. If the stream's sequence has passed that
- *    id, each losing side that has the message may append it once. A message whose id the other side has also used may
- *    be repeated if a second partition interrupts its republishing.
+ *    id, each losing side that has the message may append it once, however many of its nodes have saved it. A message
+ *    whose id the other side has also used may be repeated if a second partition interrupts its republishing.
  * 3. The messages of a publisher that continues after the stream's last id are stored in order.
+ * 4. A message of a publisher without a name is stored once, whichever replicas have saved it, and from whichever fork.
  */
 
 import type { PartFailure, Stream } from '@warren/broker'
@@ -19,7 +20,7 @@ import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
 
 const VHOST = '/' as VhostName
-/** Only the named publishers use this stream. */
+/** Only the publishers of this file use this stream. */
 export const STREAM_NAME = 'stream' as QueueName
 const PUBLISH_MS_MAX = 120
 const UNCONFIRMED_MAX = 12
@@ -42,7 +43,7 @@ interface Connection {
 
 interface StoredMessage {
   readonly text: string
-  /** The publisher's name, or the name under which salvage appends one losing side's messages. */
+  /** The publisher's name, or for a message that salvage has appended under its own name, the former epoch and offset. */
   readonly sender: string
 }
 
@@ -70,9 +71,9 @@ export class SalvageStream {
     return [...this.#nodes.values()].every(({ application }) => application !== undefined && isRepublished(application))
   }
 
-  declare(): void {
+  declare(replicas = 3): void {
     const leader = this.#cluster.pickNode()
-    const table = { 'x-queue-type': 'stream', 'x-initial-cluster-size': this.#world.pick([1, 2, 3, 5, 5]) ?? 3 }
+    const table = { 'x-queue-type': 'stream', 'x-initial-cluster-size': replicas }
     this.#cluster.metadata.declareQueue({
       vhost: VHOST,
       name: STREAM_NAME,
@@ -84,6 +85,18 @@ export class SalvageStream {
 
   startPublishers(isOver: () => boolean): void {
     for (const habit of HABITS) this.#publishAs(habit, isOver)
+    this.#publishUnnamed(isOver)
+  }
+
+  /** REPUBLISH-4. Some replicas behave as if retention had removed their first lost chunk. Real retention would lose messages. */
+  varyForks({ streams: { diverged } }: SimBroker): void {
+    if (!this.#world.chance(0.5)) return
+    const read = diverged.read.bind(diverged)
+    diverged.read = async (file) => {
+      const { stream, chunks } = await read(file)
+      const isVaried = stream.name === STREAM_NAME && stream.vhost === VHOST && stream.fork !== undefined
+      return { stream: isVaried ? { ...stream, fork: { ...stream.fork, isRemoved: true } } : stream, chunks }
+    }
   }
 
   partitionBegins(): void {
@@ -158,6 +171,19 @@ export class SalvageStream {
     act()
   }
 
+  /** Sends each message once. */
+  #publishUnnamed(isOver: () => boolean, id = 1): void {
+    if (isOver()) return
+    const stream = this.#anyHandle()
+    if (stream?.takesPublishes === true) {
+      const text = `unnamed:${id}:`
+      append(stream, '', id, text)
+      const partFailed = (_id: number, failure: PartFailure): void => this.#hostOf(stream)?.recordNack(failure)
+      stream.confirm({ expect() {}, partDone: () => this.#confirmed.add(text), partFailed }, id)
+    }
+    this.#world.schedule(this.#world.between(0, 2 * PUBLISH_MS_MAX), () => this.#publishUnnamed(isOver, id + 1))
+  }
+
   #isLive(stream: Stream): boolean {
     return stream.takesPublishes && [...this.#nodes.values()].some((node) => handleOn(node) === stream)
   }
@@ -186,7 +212,7 @@ export class SalvageStream {
           const ids = publisherIdsOf(bytes, at)
           while (entry.next()) {
             const text = bytes.toString('latin1', entry.start, entry.end)
-            messages.push({ text, sender: ids.get(entry.offset)?.publisher ?? '' })
+            messages.push({ text, sender: senderOf(ids.get(entry.offset)) })
           }
         }
         batch.release()
@@ -197,6 +223,13 @@ export class SalvageStream {
     await this.#cluster.poll('the stream is read to its end', READ_MS_MAX, () => reader.nextOffset >= end)
     return messages
   }
+}
+
+/** The replicas of one losing side count as one sender, whichever names they have used. */
+function senderOf({ publisher, id } = { publisher: '', id: 0n }): string {
+  if (!publisher.startsWith(INTERNAL_PUBLISHERS.salvage)) return publisher
+  const [epoch] = publisher.slice(INTERNAL_PUBLISHERS.salvage.length).split('.')
+  return `${INTERNAL_PUBLISHERS.salvage}${epoch} at ${id}`
 }
 
 function handleOn({ isServing, application, metadata }: SimNode): Stream | undefined {

@@ -118,7 +118,7 @@ export class LocalReplica {
     const { current: metadata } = this.#node.metadata
     const first = log.epochs.find(({ epoch }) => historyPointOf(metadata, epoch).index >= divergedAt)
     if (first === undefined) return
-    const saved = await this.#saveFrom(log, name, first.firstIndex, () => true)
+    const saved = await this.#saveFrom(log, name, first.firstIndex, () => true, { mayForkEarlier: true })
     await this.#discard(log, saved, first.firstIndex < Math.max(log.firstIndex, log.commitIndex))
   }
 
@@ -251,7 +251,13 @@ export class LocalReplica {
     return this.#saveFrom(await this.open(), stream, index, isWanted)
   }
 
-  #saveFrom(log: StreamLog, name: StreamName, index: number, isWanted: () => boolean): Promise<Discardable> {
+  #saveFrom(
+    log: StreamLog,
+    name: StreamName,
+    index: number,
+    isWanted: () => boolean,
+    { mayForkEarlier = false } = {},
+  ): Promise<Discardable> {
     const isHidden = this.#isReplacing
     const cutOff = async (saved: Discardable): Promise<void> => {
       await this.#distrustIfDamaged(log)
@@ -260,7 +266,7 @@ export class LocalReplica {
       this.#isReplacing = isHidden
     }
     const hadTarget = name === this.record || salvageTarget(this.#node.metadata.current, name) !== undefined
-    return saveTail(this.#node, { log, stream: { ...name, hadTarget }, index, cutOff })
+    return saveTail(this.#node, { log, stream: { ...name, hadTarget }, index, mayForkEarlier, cutOff })
   }
 
   /** Only for a task. No reader uses the log while `change` runs. */

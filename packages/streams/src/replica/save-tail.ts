@@ -26,6 +26,8 @@ interface Tail {
   readonly stream: StreamName
   /** The end of the part that the surviving log shares. Retention or compaction may have removed the chunk there. */
   readonly index: number
+  /** The logs may already differ before `index`, so the surviving log may have copies of these chunks at any offset. */
+  readonly mayForkEarlier?: boolean
   /** TAIL-2. Rejects if the log must stay as it is. */
   cutOff(saved: Discardable): Promise<void>
 }
@@ -99,9 +101,9 @@ class TailSaver {
   }
 
   #forkAt(chunks: Buffer): NonNullable<SavedStream['fork']> {
-    const { index } = this.#tail
+    const { index, mayForkEarlier = false } = this.#tail
     const isRemoved = chunkFirstIndex(chunks) > index
-    const offset = isRemoved ? 0 : chunkFirstOffset(chunks)
+    const offset = isRemoved || mayForkEarlier ? 0 : chunkFirstOffset(chunks)
     return {
       offset,
       index,

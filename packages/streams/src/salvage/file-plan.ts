@@ -4,6 +4,7 @@ import type { EntryCursor } from '@warren/codec'
 import { MAY_UNDO_DELETION } from '@warren/salvage'
 import type { StreamTracking } from '@warren/storage'
 import type { NewerMessages } from './newer-messages.ts'
+import type { OtherReplicas } from './other-replicas.ts'
 import { ask } from './read-stream.ts'
 import type { NamedEntry, StoredCopies } from './stored-copies.ts'
 
@@ -17,7 +18,7 @@ export const REFUSED = 'the stream refuses them'
 
 export interface SavedEntry
   extends Pick<EntryCursor, 'entryStart' | 'end' | 'filterStart' | 'filterEnd' | 'offset' | 'records'> {
-  /** All replicas derive this publisher name from the lost history, so the leader stores each entry once. */
+  /** The replicas that have saved the same chunks derive the same publisher name, so the leader stores each entry once. */
   readonly salvageName: string
   readonly named: NamedEntry | undefined
 }
@@ -34,6 +35,7 @@ export interface SavedFile {
 export interface Searches {
   readonly stream: Stream
   readonly copies: StoredCopies
+  readonly others: OtherReplicas
   readonly newer: NewerMessages
 }
 

@@ -54,6 +54,9 @@ export function publisherIdsOf(chunks: Buffer, at: number): ReadonlyMap<number, 
  * An id alone does not identify a message after a partition: a publisher that asks a side for its last id may give the
  * following ids to other messages than it did on the other side.
  */
-export function entryChecksum({ buffer, entryStart, end }: EntryCursor, crc32: ChunkCrc32): number {
+export function entryChecksum(
+  { buffer, entryStart, end }: Pick<EntryCursor, 'buffer' | 'entryStart' | 'end'>,
+  crc32: ChunkCrc32,
+): number {
   return crc32(buffer.subarray(entryStart, end)) >>> 0
 }

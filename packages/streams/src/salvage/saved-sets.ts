@@ -102,6 +102,10 @@ export class SavedSet {
       .reduce((end, [first, count]) => Math.max(end, first + count), 0)
   }
 
+  get fileCount(): number {
+    return this.#files.size
+  }
+
   get isEmpty(): boolean {
     return this.#files.size === 0
   }

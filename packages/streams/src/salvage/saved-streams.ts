@@ -122,8 +122,12 @@ export class SavedStreams implements CopySource, RepublishGate {
       : this.#republisher?.preview(set, share, planned, isForced)
   }
 
-  whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string> {
-    return this.#options.registry.locks.whileHeld(stream, act)
+  whileLocked<Value>(
+    stream: QueueRecord,
+    act: () => Promise<Value | string>,
+    isContinued: boolean,
+  ): Promise<Value | string> {
+    return this.#options.registry.locks.whileHeld(stream, act, isContinued)
   }
 
   /** The chunks of a site that has lost to a promotion, and all in the mode `keep`, need an operator's decision. */

@@ -74,6 +74,14 @@ describe('entries', () => {
     ])
   })
 
+  test('under another name of their epoch are skipped only if their bytes are the same (REPUBLISH-4)', async () => {
+    const { sequences, stream, save, tick } = setUp()
+    sequences.set('amq.salvage.1.77', 5n)
+    stream.batches.push(chunkOf(0, ['x', 'other'], [idRunsEntry([idRun('amq.salvage.1.77', 0, idsOf(4, 5))])]))
+    save('7-a', chunkOf(4, ['x', 'y', 'z']))
+    expect(await tick()).toEqual(['1.99 5', '1.99 6'])
+  })
+
   test('are sent without their ids if the file has no fork', async () => {
     const { save, tick } = setUp()
     save('7-a', named(4, 1), { fork: undefined })
@@ -184,7 +192,12 @@ describe('a file stays on disk (DIVERGED-3)', () => {
 })
 
 describe('the gate', () => {
-  const gateOf = (permit) => ({ permitFor: () => permit, isForced: () => false, report: vi.fn() })
+  const gateOf = (permit) => ({
+    permitFor: () => permit,
+    isForced: () => false,
+    report: vi.fn(),
+    whileLocked: (_, act) => act(),
+  })
 
   test('selects the offsets to republish, and receives their number', async () => {
     const gate = gateOf({ 1: [[5, 2]] })

@@ -6,8 +6,9 @@
  * REPUBLISH-1 A named publisher's entry is skipped only if the stream has one with the same id and checksum.
  * REPUBLISH-2 An entry above its publisher's sequence is sent in that publisher's name, and raises the sequence
  * (salvaged-ids.ts). The leader discards it if the publisher was faster, so a second search decides whether it is stored.
- * REPUBLISH-3 Every other entry is sent with its former offset as id, under a name that all replicas derive from the lost
- * history, so the leader stores it once. The entries of one such name are never sent out of order.
+ * REPUBLISH-3 Every other entry is sent with its former offset as id, under a name that is derived from the lost
+ * history and its fork, so the leader stores it once. The entries of one such name are never sent out of order. Replicas
+ * can have different forks (other-replicas.ts).
  */
 
 import type { Stream, StreamDone } from '@warren/broker'
@@ -36,6 +37,7 @@ import {
   storedBytesOf,
 } from './file-plan.ts'
 import { NewerMessages } from './newer-messages.ts'
+import { OtherReplicas } from './other-replicas.ts'
 import { entryChecksum, ID_BYTES, publisherIdsOf } from './publisher-ids.ts'
 import { ask } from './read-stream.ts'
 import { SavedSet, type SavedStream } from './saved-sets.ts'
@@ -55,7 +57,11 @@ export interface RepublishGate {
   /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
   report(file: string, reason: string, outcome?: number | 'damaged'): void
   /** As `RepublishLocks.whileHeld`. */
-  whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string>
+  whileLocked<Value>(
+    stream: QueueRecord,
+    act: () => Promise<Value | string>,
+    isContinued: boolean,
+  ): Promise<Value | string>
   attach(republisher: Pick<StreamRepublisher, 'preview'>): void
 }
 
@@ -181,10 +187,14 @@ export class StreamRepublisher {
     const searches = this.#searchesFor(stream, saved, file)
     const { record } = stream // The limit may be raised during the attempt.
     const isForced = gate?.isForced(file) === true
-    const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries, isForced })
-    const sent = await (gate !== undefined && isLimited(stream)
-      ? gate.whileLocked(stream.record, sendFile)
-      : sendFile())
+    let missing: readonly SavedEntry[] | undefined
+    const sendFile = async (): Promise<FilePlan | string> => {
+      missing = await searches.others.withoutTheirEntries({ chunks, entries })
+      return missing === undefined ? REFUSED : this.#send(searches, { file, chunks, entries: missing, isForced })
+    }
+    // The lock stays for a whole set, because a node that takes turns with another would start its searches again.
+    const isContinued = (diverged.sets.setOf(file)?.fileCount ?? 1) > 1
+    const sent = await (gate?.whileLocked(record, sendFile, isContinued) ?? sendFile())
     if (typeof sent === 'string') {
       this.#search = undefined
       if (sent === NO_SPACE) this.#awaitSpace(uid, file, record, searches.newer)
@@ -193,7 +203,7 @@ export class StreamRepublisher {
     }
 
     const messages = messageCountOf(sent.entries)
-    const superseded = messageCountOf(entries) - messages
+    const superseded = messageCountOf(missing ?? entries) - messages
     gate?.report(file, '', messages)
     await diverged.remove(file)
     log.warn('salvage: republished stream messages from the losing side of a partition', {
@@ -243,7 +253,8 @@ export class StreamRepublisher {
 
   #newSearches(stream: Stream, set: SavedSet): Searches {
     const newer = new NewerMessages(stream, set, { ...this.#options, chunksOf: (file) => this.#chunksOf(file) })
-    return { stream, copies: new StoredCopies(stream, forkOffsetIn(stream, set), this.#options), newer }
+    const copies = new StoredCopies(stream, forkOffsetIn(stream, set), this.#options)
+    return { stream, copies, others: new OtherReplicas(stream, this.#options), newer }
   }
 
   /** Empty if the file is damaged or gone. The attempt to republish it reports that. */

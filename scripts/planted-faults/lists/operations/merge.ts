@@ -60,6 +60,15 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {
     'stream-message-is-republished-twice': ['named?.isStored === true', 'false'],
+    'replicas-with-different-forks-both-republish': [
+      'await searches.others.withoutTheirEntries({ chunks, entries })',
+      'entries',
+      'REPUBLISH-4',
+    ],
+    'replicas-republish-at-once': ['gate?.whileLocked(record, sendFile, isContinued) ?? ', '', 'REPUBLISH-4'],
+  }),
+  ...faultsIn('merge', 'packages/streams/src/salvage/other-replicas.ts', STREAM_TEST, {
+    'name-of-another-replica-is-not-recognised': ['.toSpliced(1, 1)', '', 'REPUBLISH-4'],
   }),
   ...faultsIn('merge', REPUBLISHER, STREAM_TEST, {
     'stream-message-is-lost-to-a-faster-publisher': [
