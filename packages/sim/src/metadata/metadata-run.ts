@@ -23,6 +23,9 @@ const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
 /** Long enough for a side to continue alone, and for clients to change the same users on both sides. */
 const PARTITION_MS = 7_000
+/** Enough for each kind of revocation to meet each kind of conflict in most runs. They are committed within `CHANGES_MS`. */
+const REVOKED_USERS = 16
+const CHANGES_MS = 1_000
 /** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
 const REFUSAL_MS = 10_000
 /** guarantee-limits.md, "Unreachable nodes": half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
@@ -159,8 +162,13 @@ export class MetadataRun {
     const cluster = this.#cluster
     early.node.idleConnections = 1
     for (const { node } of rest) node.idleConnections = 2
+    for (let i = 0; i < REVOKED_USERS && late.takesClients; i += 1) this.#workload.addUser(late)
+    await cluster.pass(CHANGES_MS)
     cluster.isolate([late.id])
     await cluster.pass(PARTITION_MS)
+    const other = rest.find(({ takesClients }) => takesClients)
+    for (let i = 0; i < REVOKED_USERS && late.takesClients; i += 1) this.#workload.revoke(late, other)
+    await cluster.pass(CHANGES_MS)
     cluster.network.healAll()
     cluster.isolate([early.id, late.id])
     await cluster.pass(PARTITION_MS)

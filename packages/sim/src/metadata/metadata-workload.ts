@@ -72,6 +72,11 @@ export class MetadataWorkload {
     })
   }
 
+  /** Adds a user whose access is going to be revoked. */
+  addUser(node: MetadataNode): void {
+    this.#addOnce(node, 1)
+  }
+
   end(): void {
     this.#isOver = true
   }
@@ -122,7 +127,8 @@ export class MetadataWorkload {
     if (roll < 0.25) this.#addOnce(node)
     else if (roll < 0.4) this.#barrier(node)
     else if (roll < 0.5) this.#declareOrRename(node)
-    else if (roll < 0.6) this.#revoke(node)
+    else if (roll < 0.6)
+      this.revoke(node, this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage)))
     else this.#propose(node, this.#commands.next(node), () => {})
   }
 
@@ -155,12 +161,12 @@ export class MetadataWorkload {
       this.#world.fail(`${node.name} reports ${command.name} added and does not show it`)
   }
 
-  #addOnce(node: MetadataNode): void {
+  #addOnce(node: MetadataNode, revocationChance = 0.3): void {
     this.#serial += 1
     const name = `${ONCE}${this.#serial}` as UserName
     this.#propose(node, { kind: 'addUser', name, passwordHash: FIRST_PASSWORD, tags: [] }, (added) => {
       if (!added.ok) return
-      if (this.#world.chance(0.3)) {
+      if (this.#world.chance(revocationChance)) {
         this.#toRevoke.add(name)
         return
       }
@@ -176,8 +182,7 @@ export class MetadataWorkload {
   }
 
   /** Revokes a user's access while a node of another side changes its tags or rotates its password (MERGE-2, MERGE-6). */
-  #revoke(node: MetadataNode): void {
-    const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
+  revoke(node: MetadataNode, other: MetadataNode | undefined): void {
     // A side that has split off earlier lacks the newest users.
     const name = [...this.#toRevoke].findLast((user) =>
       [node, other].every((each) => each?.service?.current.user(user)),
