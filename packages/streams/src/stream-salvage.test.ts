@@ -16,7 +16,7 @@ async function partitioned(lost = messages('m', 2, 3, 4), publisher = 'p', lostL
   await send('a', messages('m', 1))
   for (const node of 'bcd') cluster.hold('a', node)
   await send('a', lost)
-  if (lostLater.length > 0) await send('a', lostLater)
+  for (const message of lostLater) await send('a', [message])
   for (const node of 'ea') await cluster.crash(node)
   for (const name of 'ae') {
     const { dataDisk, metadata } = cluster.queues.node(name)
@@ -116,6 +116,16 @@ test.each([
     expect((await stored()).split(' ').sort()).toEqual(['m1', 'm2', 'm3', 'm4', 'm5'])
   },
 )
+
+test('a message that is damaged on the first replica is republished by the second (REPUBLISH-4)', async () => {
+  const { cluster, stored } = await partitioned(messages('m', 2), '', messages('m', 3, 4))
+  await cluster.flipByte('e', 'm3')
+  for (const node of 'ea') {
+    await cluster.restart(node)
+    await cluster.seconds(2)
+  }
+  expect(await stored()).toBe('m1 m2 m4 m3')
+})
 
 test('messages wait while the stream has stricter retention than on the losing side', async () => {
   const { cluster, merge, stored } = await partitioned()

@@ -244,8 +244,8 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/forgets-when-a-user-was-deleted',
     file: 'packages/model/src/state/recent-definitions.ts',
-    original: 'return known.deletion',
-    faulty: 'return undefined',
+    original: 'undefined : known.deletion',
+    faulty: 'undefined : undefined',
     test: 'packages/model/src/merge-definition.test.ts',
   },
   {

@@ -3,6 +3,7 @@
  * version. It may later lose to a third side that still has the password, tag or permission.
  */
 import type { MergeDefinition } from '../schema/command.ts'
+import { keyOf } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 import { type LosingSide, unknownVhostDeletion } from './deleted-vhosts.ts'
@@ -19,10 +20,21 @@ export function withRevoked(state: MetadataState, lost: MergeDefinition, side: R
   const isUser = command.kind === 'addUser' || command.kind === 'deleteUser'
   const formerPasswords = isUser ? side.formerPasswords.get(command.name) : undefined
   const userDeletion = isUser && isRecreated ? side.userDeletions.get(command.name) : undefined
+  const vhostDeletion = unknownVhostDeletion(state, lost, side)
+  // A vhost stays marked as recreated after the winning side has had that deletion, which must not be repeated.
+  const isDeletionKnown =
+    command.kind === 'addVhost' &&
+    vhostDeletion === undefined &&
+    side.vhostDeletions.some(({ name }) => name === command.name)
   const deletionId = hasCapability(state.featureFlags, 'carriesRevocations')
-    ? (userDeletion ?? unknownVhostDeletion(state, lost, side))
+    ? (userDeletion ?? vhostDeletion)
     : undefined
-  return { ...lost, ...(formerPasswords && { formerPasswords }), ...(deletionId !== undefined && { deletionId }) }
+  return {
+    ...lost,
+    isRecreated: isRecreated && !isDeletionKnown,
+    ...(formerPasswords && { formerPasswords }),
+    ...(deletionId !== undefined && { deletionId }),
+  }
 }
 
 /**
@@ -45,7 +57,10 @@ export function asRecord(state: MetadataState, merged: MergeDefinition): MergeDe
   }
   if (command.kind !== 'addVhost' && command.kind !== 'deleteVhost') return undefined
   const vhost = vhosts.get(command.name)?.record
-  if (vhost !== undefined) return { ...merged, ...record, command: { kind: 'addVhost', ...vhost } }
+  // The winning side's own deletion must stay on record, because it keeps the losing side's grants out.
+  const ownDeletion = recent.get(keyOf('vhost', command.name))?.deletion
+  const carried = ownDeletion === undefined || merged.seen.includes(ownDeletion.id) ? { ...merged, ...record } : record
+  if (vhost !== undefined) return { ...carried, command: { kind: 'addVhost', ...vhost } }
   if (deletionId === undefined) return undefined
   // A vhost that the losing side has added again must stay a conflict for a third side, which may be using it.
   const upToDeletion = { ...merged, seen: merged.seen.slice(0, merged.seen.indexOf(deletionId) + 1 || undefined) }

@@ -60,9 +60,11 @@ class Sides {
     const [{ metadata: lost }] = this.sides.splice(from % this.sides.length, 1)
     const winner = this.sides[into % this.sides.length]
     const prepare = () => winner.metadata.prepareMerge(lost.recentDefinitions(), lost.mergeOrigin())
-    const { proposed } = prepare()
-    for (const wave of WAVES) for (const each of proposed) if (wave.test(each.command.kind)) winner.apply(each)
-    for (const each of prepare().revocations) winner.apply(each)
+    for (const _node of ['first', 'second']) {
+      const { proposed } = prepare()
+      for (const wave of WAVES) for (const each of proposed) if (wave.test(each.command.kind)) winner.apply(each)
+      for (const each of prepare().revocations) winner.apply(each)
+    }
   }
 
   /** The revoked grants that the only remaining side has. */
@@ -125,6 +127,34 @@ test('MERGE-6: a recreated vhost reaches a side that never had it, through a sid
   expect(sides.sides[0].metadata.permission(name, vhost)).toBeDefined()
 })
 
+test("MERGE-6: a second node does not grant permissions in the winning side's recreated vhost", () => {
+  const recreation = ['deleteVhost', 'addVhost']
+  const sides = run(WITH_ACCESS, [
+    ['split', 0],
+    ...changes(0, recreation),
+    ...changes(1, [...recreation, 'grant']),
+    ['merge', 1, 0],
+  ])
+  expect(sides.sides[0].metadata.permission(name, vhost)).toBeUndefined()
+})
+
+test('MERGE-6: recording a deletion does not repeat an earlier recreation of the vhost on a third side', () => {
+  const sides = run(WITH_ACCESS, changes(0, ['deleteVhost', 'addVhost']))
+  for (const [action, ...rest] of [
+    ['split', 0],
+    ['split', 0],
+    ['change', 2, 'deleteVhost'],
+  ])
+    sides[action](...rest)
+  sides.sides[1].do(declareQueue('used', { vhost, leader: mole }))
+  sides.merge(2, 1)
+  const { proposed } = sides.sides[0].metadata.prepareMerge(
+    sides.sides[1].metadata.recentDefinitions(),
+    sides.sides[1].metadata.mergeOrigin(),
+  )
+  expect(proposed.filter(({ command }) => command.kind === 'addVhost')).toMatchObject([{ isRecreated: false }])
+})
+
 test('MERGE-2: no order of splits and merges restores access', async () => {
   const side = fc.nat(3)
   const kind = fc.constantFrom(...Object.keys(CHANGES))
@@ -139,4 +169,4 @@ test('MERGE-2: no order of splits and merges restores access', async () => {
       expect(run(before, [...first, ...second].flat()).restored()).toEqual([])
     }),
   )
-})
+}, 60_000)

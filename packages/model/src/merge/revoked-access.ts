@@ -47,13 +47,17 @@ export function asRevocation(
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
   const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
-  const { passwordHash } = isFormer ? command : user
+  // After earlier merges, each side may have replaced the other's password. Neither is then valid.
+  const isSetAgain = own?.formerPasswords?.includes(user.passwordHash) === true
+  const remainingHash = formerPasswords.includes(user.passwordHash) && !isSetAgain ? '' : user.passwordHash
+  const passwordHash = isFormer ? command.passwordHash : remainingHash
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
   const oldPassword = isAnotherUser && !isFormer ? user.oldPassword : commonOldPassword(user, command, passwordHash)
   const left = withOldPassword({ name: user.name, passwordHash, tags }, oldPassword)
   const isSame = passwordHash === user.passwordHash && tags.length === user.tags.length
   if (isSame && hasSameOldPassword(user, left)) return undefined
-  return { ...overriding, command: { kind: 'addUser', ...left }, isRecreated: false }
+  const { deletionId: _deletionId, ...kept } = overriding // The winning side's user stays, and so does its own deletion.
+  return { ...kept, command: { kind: 'addUser', ...left }, isRecreated: false }
 }
 
 /** Returns the password beside `currentHash` that both sides accept, for as long as both accept it. */

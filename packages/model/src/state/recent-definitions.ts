@@ -133,7 +133,10 @@ export class RecentDefinitions {
     const { deletionId, passwords = [] } = revoked
     const deletion = deletionId === undefined ? lastDeletion(known, command, revoked) : { id: deletionId, changedAt }
     // A vhost is deleted again only by the side that has deleted it, because its queues may have messages.
-    const isRecreated = (wasDeleted && !deletes(command)) || (deletionId !== undefined && command.kind === 'addUser')
+    const isRecreated =
+      deletionId === undefined || deletes(command)
+        ? wasDeleted && !deletes(command)
+        : command.kind === 'addUser' || (wasDeleted && revoked.isRecreated === true)
     const earlier = known?.formerPasswords
     const formerPasswords = passwords.length === 0 ? earlier : [...(earlier ?? []), ...passwords].slice(-SEEN_MAX)
     this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated, deletion, formerPasswords })

@@ -103,11 +103,12 @@ class TailSaver {
   #forkAt(chunks: Buffer): NonNullable<SavedStream['fork']> {
     const { index, mayForkEarlier = false } = this.#tail
     const isRemoved = chunkFirstIndex(chunks) > index
-    const offset = isRemoved || mayForkEarlier ? 0 : chunkFirstOffset(chunks)
+    const offset = isRemoved ? 0 : chunkFirstOffset(chunks)
     return {
       offset,
       index,
       isRemoved,
+      ...(mayForkEarlier && { mayForkEarlier }),
       incarnation: this.#node.incarnation,
       checksum: envelopeChecksum(chunks, 0, this.#node.crc32),
     }

@@ -7,14 +7,18 @@
  * name. Only one node at a time republishes to a stream, so no such entry arrives between the search and the sending.
  */
 import type { Stream } from '@warren/broker'
-import type { ChunkCrc32 } from '@warren/codec'
+import type { ChunkCrc32, EntryCursor } from '@warren/codec'
 import type { Timers } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS } from '@warren/model'
 import type { StreamTracking } from '@warren/storage'
-import type { SavedEntry, SavedFile } from './file-plan.ts'
 import { entryChecksum, type PublisherId } from './publisher-ids.ts'
 import { ask } from './read-stream.ts'
 import { type NamedEntry, StoredCopies } from './stored-copies.ts'
+
+interface Entry extends Pick<EntryCursor, 'entryStart' | 'end' | 'offset'> {
+  readonly salvageName: string
+  readonly named: PublisherId | undefined
+}
 
 export class OtherReplicas {
   readonly #stream: Stream
@@ -28,10 +32,10 @@ export class OtherReplicas {
   }
 
   /** The entries that are left to send. Undefined if the stream is unavailable. Usually no name needs a search. */
-  async withoutTheirEntries({
-    chunks,
-    entries,
-  }: Pick<SavedFile, 'chunks' | 'entries'>): Promise<readonly SavedEntry[] | undefined> {
+  async withoutTheirEntries<Saved extends Entry>(
+    chunks: Buffer,
+    entries: readonly Saved[],
+  ): Promise<readonly Saved[] | undefined> {
     const tracking = await ask<StreamTracking>((done) => this.#stream.tracking(done))
     if (tracking === undefined) return undefined
     const salvageNames = [...tracking.sequences.keys()].filter((name) => name.startsWith(INTERNAL_PUBLISHERS.salvage))
@@ -41,7 +45,7 @@ export class OtherReplicas {
         name === publisher ? [] : { publisher: name, id },
       )
 
-    const candidates = new Map<SavedEntry, readonly NamedEntry[]>()
+    const candidates = new Map<Saved, readonly NamedEntry[]>()
     for (const entry of entries) {
       const { salvageName, offset, named, entryStart, end } = entry
       // The losing side may itself have received the entry from salvage, after an earlier partition.

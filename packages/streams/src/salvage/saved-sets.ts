@@ -26,6 +26,8 @@ export interface SavedStream extends QueueIdentity {
     readonly incarnation?: number
     /** Retention or compaction had removed the chunk at `index`. */
     readonly isRemoved?: boolean
+    /** The log was cut without a comparison, so the logs may already differ before `index`. */
+    readonly mayForkEarlier?: boolean
   }
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined

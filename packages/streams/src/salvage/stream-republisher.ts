@@ -121,7 +121,7 @@ export class StreamRepublisher {
     const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
-      const entries = this.#entriesOf(set.stream, chunks, permit)
+      const entries = this.#entriesOf(set.stream, chunks, permit, set)
       const plan = preview.reason || (await planFile(searches, { file, chunks, entries, isForced }, planned.bytes))
       if (typeof plan === 'string') {
         preview.waiting += messageCountOf(entries)
@@ -183,13 +183,13 @@ export class StreamRepublisher {
       return false
     }
     this.#waiting.delete(uid)
-    const entries = this.#entriesOf(saved, chunks, permit)
+    const entries = this.#entriesOf(saved, chunks, permit, diverged.sets.setOf(file))
     const searches = this.#searchesFor(stream, saved, file)
     const { record } = stream // The limit may be raised during the attempt.
     const isForced = gate?.isForced(file) === true
     let missing: readonly SavedEntry[] | undefined
     const sendFile = async (): Promise<FilePlan | string> => {
-      missing = await searches.others.withoutTheirEntries({ chunks, entries })
+      missing = await searches.others.withoutTheirEntries(chunks, entries)
       return missing === undefined ? REFUSED : this.#send(searches, { file, chunks, entries: missing, isForced })
     }
     // The lock stays for a whole set, because a node that takes turns with another would start its searches again.
@@ -268,17 +268,25 @@ export class StreamRepublisher {
   }
 
   /** A file without a fork is sent without publisher ids, as the release that saved it may have begun to send it. */
-  #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
+  #entriesOf(
+    { fork, lost }: SavedStream,
+    chunks: Buffer,
+    permit: Permit,
+    set: SavedSet | undefined,
+  ): readonly SavedEntry[] {
     const { crc32 } = this.#options
     const deduplicates = fork !== undefined
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
+    // A set with a gap must not raise the common sequence past the messages that only another replica can read.
+    const runs = Object.values(set?.contents ?? {})
+    const gapsId = runs.some(({ length }) => length > 1) ? `-${crc32(Buffer.from(JSON.stringify(runs))) >>> 0}` : ''
     const entries: SavedEntry[] = []
     const entry = new EntryCursor()
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
       if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') throw new Error('a chunk is damaged')
       // Two lost histories can have the same epoch.
-      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}` : ''}`
+      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}${gapsId}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
       const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
       for (entry.open(chunks, at); entry.next();) {
@@ -295,7 +303,7 @@ export class StreamRepublisher {
 }
 
 function forkOffsetIn({ record }: Stream, set: SavedSet): number {
-  return record.uid === set.stream.uid ? (set.fork?.offset ?? 0) : 0
+  return record.uid === set.stream.uid && set.fork?.mayForkEarlier !== true ? (set.fork?.offset ?? 0) : 0
 }
 
 function isLimited({ record }: Stream): boolean {

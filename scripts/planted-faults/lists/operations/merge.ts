@@ -25,7 +25,10 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
-    'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
+    'conflict-restores-a-former-password': [
+      'isFormer = formerPasswords.includes(user.passwordHash)',
+      'isFormer = false',
+    ],
     'conflict-restores-a-tag': ['hasSameTags || command.tags.includes(tag)', 'true'],
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
@@ -40,11 +43,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('merge', 'packages/model/src/merge/carried-revocations.ts', SIDES_TEST, {
     'third-side-restores-a-tag': [' || recent.hasLastChangeOf(merged)) return', ' || true) return', 'MERGE-6'],
     'third-side-restores-a-permission-of-a-deleted-user': ['userDeletion ?? ', '', 'MERGE-6'],
-    'third-side-restores-a-permission-in-a-deleted-vhost': [
-      ' ?? unknownVhostDeletion(state, lost, side)',
-      '',
-      'MERGE-6',
-    ],
+    'third-side-restores-a-permission-in-a-deleted-vhost': [' ?? vhostDeletion', '', 'MERGE-6'],
   }),
   ...faultsIn('merge', 'packages/model/src/state/recent-definitions.ts', SIDES_TEST, {
     'resolved-conflict-passes-for-the-losing-version': [', own + JOINED + seen.at(-1)]', ']', 'MERGE-6'],
@@ -61,7 +60,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {
     'stream-message-is-republished-twice': ['named?.isStored === true', 'false'],
     'replicas-with-different-forks-both-republish': [
-      'await searches.others.withoutTheirEntries({ chunks, entries })',
+      'await searches.others.withoutTheirEntries(chunks, entries)',
       'entries',
       'REPUBLISH-4',
     ],

@@ -140,7 +140,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...onlyIn('stalls', 'packages/cluster/src/membership/absences.ts', {
-    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
+    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs() + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
   }),
   ...onlyIn('stalls', 'packages/session/src/consuming/consumers.ts', {
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
