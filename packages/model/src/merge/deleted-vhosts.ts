@@ -7,7 +7,7 @@
 import type { VhostName } from '@warren/kernel'
 import type { MergeDefinition } from '../schema/command.ts'
 import { keyOf } from '../state/partition-rules.ts'
-import { type RecentDefinition, winningChangeOf } from '../state/recent-definitions.ts'
+import { joinedChangesOf, type RecentDefinition } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 
 /** The last deletion of a vhost that was added again. */
@@ -56,7 +56,8 @@ export function revocationsInVhost(
 
   const changeOf = (user: string): RecentDefinition | undefined => recent.get(keyOf('permissions', user, vhost))
   const isRepeated = [...users.keys()].some((user) => changeOf(user)?.seen.includes(deletion))
-  const isAnotherVhost = own !== undefined && own.changedAt >= fork && !seen.includes(winningChangeOf(own))
+  const isAnotherVhost =
+    own !== undefined && own.changedAt >= fork && !joinedChangesOf(own).some((change) => seen.includes(change))
   const keepsNewGrants = isRepeated || isAnotherVhost
   const grantedAgain = new Set(
     definitions.flatMap(({ command: lost }) =>

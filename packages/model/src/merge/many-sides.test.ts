@@ -155,6 +155,13 @@ test('MERGE-6: recording a deletion does not repeat an earlier recreation of the
   expect(proposed.filter(({ command }) => command.kind === 'addVhost')).toMatchObject([{ isRecreated: false }])
 })
 
+test('MERGE-6: deleting a vhost revokes its grants after they were merged into another vhost of its name', () => {
+  const steps = [['split', 0], ...changes(1, ['addVhost']), ...changes(0, ['addVhost', 'grant']), ['split', 0]]
+  const sides = run(['addUser'], [...steps, ['change', 2, 'deleteVhost'], ['merge', 0, 0], ['merge', 1, 0]])
+  expect(sides.revoked.size).toBe(1)
+  expect(sides.restored()).toEqual([])
+})
+
 test('MERGE-2: no order of splits and merges restores access', async () => {
   const side = fc.nat(3)
   const kind = fc.constantFrom(...Object.keys(CHANGES))

@@ -47,10 +47,7 @@ export function asRevocation(
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
   const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
-  // After earlier merges, each side may have replaced the other's password. Neither is then valid.
-  const isSetAgain = own?.formerPasswords?.includes(user.passwordHash) === true
-  const remainingHash = formerPasswords.includes(user.passwordHash) && !isSetAgain ? '' : user.passwordHash
-  const passwordHash = isFormer ? command.passwordHash : remainingHash
+  const { passwordHash } = isFormer ? command : user
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
   const oldPassword = isAnotherUser && !isFormer ? user.oldPassword : commonOldPassword(user, command, passwordHash)
   const left = withOldPassword({ name: user.name, passwordHash, tags }, oldPassword)

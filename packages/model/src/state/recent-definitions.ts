@@ -192,9 +192,9 @@ export class RecentDefinitions {
   }
 }
 
-/** The last change, or if that has resolved a conflict, the change that won. */
-export function winningChangeOf({ seen }: RecentDefinition): string {
-  return seen.at(-1)?.split(JOINED)[0] ?? ''
+/** The last change, or if that has resolved a conflict, the changes of both sides. */
+export function joinedChangesOf({ seen }: RecentDefinition): readonly string[] {
+  return seen.at(-1)?.split(JOINED) ?? []
 }
 
 export function memberKey(id: NodeId): string {

@@ -278,9 +278,7 @@ export class StreamRepublisher {
     const deduplicates = fork !== undefined
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
-    // A set with a gap must not raise the common sequence past the messages that only another replica can read.
-    const runs = Object.values(set?.contents ?? {})
-    const gapsId = runs.some(({ length }) => length > 1) ? `-${crc32(Buffer.from(JSON.stringify(runs))) >>> 0}` : ''
+    const gapsId = gapsIdOf(set?.contents ?? {})
     const entries: SavedEntry[] = []
     const entry = new EntryCursor()
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
@@ -300,6 +298,13 @@ export class StreamRepublisher {
     }
     return entries
   }
+}
+
+/** A set with a gap gets a name of its own. It must not raise the common sequence past what only another replica can read. */
+function gapsIdOf(contents: Contents): string {
+  const runs = Object.values(contents)
+  if (runs.every(({ length }) => length <= 1)) return ''
+  return `-${runs.flat(2).reduce((hash, value) => (Math.imul(hash, 65_599) + (value % 2 ** 32)) >>> 0, 0)}`
 }
 
 function forkOffsetIn({ record }: Stream, set: SavedSet): number {
