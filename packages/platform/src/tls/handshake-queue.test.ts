@@ -92,7 +92,7 @@ test('one handshake begins in each turn', async () => {
 test.each([
   [100, ['0', '1', '2']],
   [101, ['2', '1', '0']],
-])('after a wait of %i ms, the handshakes begin in the order %j (HANDSHAKE-2)', async (waitMs, order) => {
+])('after a wait of %i ms, the handshakes begin in the order %j (TLSQUEUE-2)', async (waitMs, order) => {
   const { queue, clock, beginAll } = steppedQueue()
   for (const { accepted } of await withHellos(3)) queue.add(accepted)
   await nextTurn()
@@ -106,7 +106,7 @@ test.each([
   [1, 'destroy'],
   [1, 'resetAndDestroy'],
   [2, 'destroy'],
-])('client %i of three is skipped after its %s (HANDSHAKE-1)', async (gone, close) => {
+])('client %i of three is skipped after its %s (TLSQUEUE-1)', async (gone, close) => {
   const { queue, beginAll } = steppedQueue()
   const pairs = await withHellos(3)
   for (const { accepted } of pairs) queue.add(accepted.on('error', () => {}))

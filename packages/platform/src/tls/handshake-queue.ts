@@ -52,8 +52,8 @@ interface Waiting {
 /**
  * The handshakes of one listener get one share of the node's thread, like a vhost.
  *
- * HANDSHAKE-1 No handshake begins for a client that has closed its socket.
- * HANDSHAKE-2 While the oldest client has waited longer than `OVERLOAD_WAIT_MS`, the newest is served. In the order of
+ * TLSQUEUE-1 No handshake begins for a client that has closed its socket.
+ * TLSQUEUE-2 While the oldest client has waited longer than `OVERLOAD_WAIT_MS`, the newest is served. In the order of
  * arrival, each handshake of an overloaded listener would begin just before its client gives up.
  */
 export class HandshakeQueue {

@@ -8,8 +8,10 @@ const RECENT_MAX = 16
 const SAMPLE_BYTES = 32
 
 export class BodyCopies {
-  /** The most recent first. Subscribers hold views, which keep the memory of a copy alive, but not its `Buffer`. */
-  readonly #recent: WeakRef<ArrayBufferLike>[] = []
+  /** The most recent first. */
+  readonly #recent: WeakRef<Buffer>[] = []
+  /** Subscribers hold views of a copy, which keep only its memory alive. This map keeps the copy alive with its memory. */
+  readonly #byMemory = new WeakMap<ArrayBufferLike, Buffer>()
   /** A sample of the last body that `ofRepeated` saw, and its origin. */
   #lastSample = ''
   #lastOrigin = -1
@@ -26,14 +28,13 @@ export class BodyCopies {
 
   of(body: Buffer): Buffer {
     for (const reference of this.#recent) {
-      const memory = reference.deref()
-      if (memory?.byteLength !== body.length) continue
-      const copy = Buffer.from(memory)
-      if (copy.equals(body)) return copy
+      const copy = reference.deref()
+      if (copy?.equals(body) === true) return copy
     }
     const copy = Buffer.allocUnsafeSlow(body.length)
     body.copy(copy)
-    this.#recent.unshift(new WeakRef(copy.buffer))
+    this.#byMemory.set(copy.buffer, copy)
+    this.#recent.unshift(new WeakRef(copy))
     this.#recent.length = Math.min(this.#recent.length, RECENT_MAX)
     return copy
   }
