@@ -22,7 +22,7 @@ export const RECOVERY_FAULTS: readonly PlantedFault[] = [
     'markers-are-ignored': ['metadata.markedIndexOf(self)', '0', 'MARKER-1'],
   }),
   ...faultsIn('outages', `${SOURCES}/disk/loss-verdict.ts`, THREE_NODES, {
-    'missing-files-are-not-reported': ['isShared && !isMinor', 'false', 'RESORT-9'],
+    'missing-files-are-not-reported': ['return isShared ?', 'return false ?', 'RESORT-9'],
   }),
   ...faultsIn('outages', `${SOURCES}/raft/raft-verdicts.ts`, THREE_NODES, {
     'a-diverged-node-stays': ['agreeingWith(one) * 2 > discNodeCount', 'false', 'MAJORITY-3'],

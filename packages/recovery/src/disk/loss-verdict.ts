@@ -4,7 +4,7 @@
  * | loss    | queue logs     | stream logs | reported to the cluster if                                |
  * | ------- | -------------- | ----------- | --------------------------------------------------------- |
  * | files   | may have holes | unchanged   | a queue has another copy                                  |
- * | entries | may have holes | unchanged   | a queue has another copy, and there is a standby site     |
+ * | entries | may have holes | unchanged   | a queue has another copy                                  |
  * | end     | unchanged      | are lost    | a queue has another copy, or the node has a stream's log  |
  */
 import type { NodeId } from '@warren/kernel'
@@ -40,10 +40,7 @@ export function decideLogLoss(metadata: Metadata, self: NodeId, loss: LogLoss): 
 
   const isShared = sharesQueue(metadata, self)
   const holes: LossAction = { kind: 'assumeHoles', isStored: isShared }
-
-  // A damaged entry is often obsolete. Without a standby site, it is not worth the availability of all replicated queues.
-  const isMinor = loss === 'entries' && [...metadata.standbyMembers()].length === 0
-  return isShared && !isMinor ? [holes, { kind: 'reportLoss', lacksFiles: loss === 'files' }] : [holes]
+  return isShared ? [holes, { kind: 'reportLoss', lacksFiles: loss === 'files' }] : [holes]
 }
 
 /** False if the node has nobody to report a loss to, so that it need not look for one. */

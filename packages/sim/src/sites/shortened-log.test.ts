@@ -75,6 +75,37 @@ test.each(['lost its log', 'is restored from a snapshot'])(
   },
 )
 
+/** Corrupts one byte, at `field` of the entry, of each message with this body. Each has one target. */
+function corruptEntries({ messageDisk: disk }, body, field) {
+  let count = 0
+  for (const [name, size] of disk.fileSizes()) {
+    const bytes = disk.peek(name, 0, size)
+    for (let at = bytes.indexOf(body); at >= 0; at = bytes.indexOf(body, at + 1)) {
+      const end = at + body.length + 1 // The end of the body frame.
+      let start = at
+      while (bytes.readUInt32BE(start) !== end - start || bytes[start + 8] !== 1) start -= 1
+      disk.rot(name, start + field)
+      count += 1
+    }
+  }
+  expect(count).toBeGreaterThan(0)
+}
+
+test.each([
+  ['kind', 8],
+  ['queue', 17],
+  ['index', 31],
+])('mirrors repair a message whose %s is damaged in the log of their leader (RESORT-9)', async (_, field) => {
+  const { scenario, nodes } = await withoutStandby()
+  await scenario.publishToAll(nodes[0], NEWER)
+  for (const node of nodes) node.crash()
+
+  corruptEntries(nodes[0], 'shared7', field)
+  await start(scenario, nodes)
+
+  await expectAll(scenario, nodes[0])
+})
+
 test('the node that has stopped last gets its lost messages from its former mirrors (RESORT-9)', async () => {
   const { scenario, nodes } = await withoutStandby()
   await scenario.publishToAll(nodes[0], NEWER)

@@ -1,4 +1,4 @@
-import type { Epoch, LogIndex, QueueUid } from '@warren/kernel'
+import { type Epoch, type LogIndex, MESSAGE_HEAD_BYTES_MIN, type QueueUid } from '@warren/kernel'
 import { ENTRY_COUNT, ENTRY_KIND, getNumber, KIND_MESSAGE, MESSAGE_TARGETS, TARGET_BYTES } from '../entries/entry.ts'
 
 export interface DamagedTarget {
@@ -22,4 +22,11 @@ export function targetsAt(view: DataView, at: number, end: number): readonly Dam
     targets.push({ uid: uid as QueueUid, index: index as LogIndex, epoch: epoch as Epoch })
   }
   return targets
+}
+
+/** Whether a message's head follows `targets`. It begins with its length, whereas a further target begins with a zero. */
+export function hasAllTargets(view: DataView, at: number, end: number, targets: readonly DamagedTarget[]): boolean {
+  const headAt = at + MESSAGE_TARGETS + targets.length * TARGET_BYTES
+  if (headAt >= end || targets.length !== view.getUint16(at + ENTRY_COUNT)) return false
+  return view.getUint8(headAt) >= MESSAGE_HEAD_BYTES_MIN
 }

@@ -1,3 +1,4 @@
+import { writeMessage } from '@warren/fakes'
 import { expect, test, vi } from 'vitest'
 import { RecordingDisk } from '../../../test-support/messages/recording-disk.ts'
 import { append, flush, maintain, openTestLog, segmentName, settle } from '../../../test-support/messages/test-log.ts'
@@ -39,6 +40,27 @@ test.each([
   await expect(open(disk, () => Promise.reject(new Error('no quorum')))).rejects.toThrow('no quorum')
   expect(await reportsLoss(disk), 'the second start').toBe(true)
   expect(await reportsLoss(disk), 'the third start').toBe(false)
+})
+
+test.each([
+  ['count of targets', 11, true],
+  ['first queue', 19, true],
+  ['second index', 51, true],
+  ['body', 100, false],
+])('damage to the %s of a message, at byte %i, is reported as a loss: %s (RESORT-9)', async (_, offset, isLoss) => {
+  const { log, disk } = await open(new RecordingDisk())
+  for (const index of [1, 2, 3]) {
+    const targets = [7, 8, 9].map((uid) => [uid, index])
+    writeMessage(log, Buffer.from(`message ${index}`.padEnd(100)), targets)
+    await flush(log)
+  }
+  await log.close()
+  const file = disk.files.get(segmentName(1))
+  const entryAt = file.indexOf('message 2') - 12 - 3 * 20 - 14
+
+  file[entryAt + offset] ^= 1
+
+  expect(await reportsLoss(disk)).toBe(isLoss)
 })
 
 test('retired and unwritten segments are no loss (SEGMENTRANGE-1)', async () => {

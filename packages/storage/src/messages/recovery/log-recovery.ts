@@ -160,9 +160,9 @@ class LogRecovery {
     const { lossWatcher } = this.#options
     if (lossWatcher?.isActive() !== true) return []
 
-    const { unreadable, notes } = this.#scan
+    const { unreadable, unverified, notes } = this.#scan
     const damage = Array.from(
-      Map.groupBy(unreadable, ({ file }) => file),
+      Map.groupBy([...unreadable, ...unverified], ({ file }) => file),
       ([file, stretches]) => {
         return `${file}:${stretches[0]?.offset}:${stretches.reduce((sum, { bytes }) => sum + bytes, 0)}`
       },

@@ -7,7 +7,7 @@ import { BLOCK_HEADER_BYTES, type BlockFile, blockSequenceAt, findLaterBlock, va
 import { CorruptLogError } from '../../corrupt-log-error.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
 import { type Pause, STEP_BYTES } from '../../pause.ts'
-import { type DamagedTarget, targetsAt } from '../damage/damaged-target.ts'
+import { type DamagedTarget, hasAllTargets, targetsAt } from '../damage/damaged-target.ts'
 import {
   ENTRY_LAYOUT,
   type EntryLayout,
@@ -80,6 +80,8 @@ export class RecoveryScan {
   readonly damaged = new Map<number, readonly DamagedTarget[]>()
   /** Damaged ranges that cannot be attributed to a message. */
   readonly unreadable: UnreadableStretch[] = []
+  /** The damaged messages whose targets may be wrong or too few. An entry has only one checksum. */
+  readonly unverified: UnreadableStretch[] = []
   /** By uid. */
   readonly #doubtful = new Map<number, readonly DoubtfulTarget[]>()
   readonly #settles = new ScannedSettles()
@@ -150,11 +152,13 @@ export class RecoveryScan {
         const location = this.#ordinal * LOCATION_SPAN + at
         const targets = targetsAt(view, at, end)
         const likely = targets.filter((target) => this.#isLikely(target))
+        const isVerified = hasAllTargets(view, at, end, targets) && targets.every((target) => this.#isNext(target))
         const isNeeded = this.#scanDamagedMessage(location, likely)
         const messageEnd = targets.length > 0 ? endOfDamaged(view, at, end, owner.seed) : at
         const offset = isNeeded ? messageEnd : at
         const stretch = { file: fileName, offset, bytes: end - offset }
         if (offset < end) this.unreadable.push(stretch)
+        if (targets.length > 0 && !isVerified) this.unverified.push({ file: fileName, offset: at, bytes: messageEnd - at })
 
         for (const target of targets.filter((each) => !likely.includes(each))) {
           const doubtful = { target, location, stretch: isNeeded ? undefined : stretch, end: messageEnd }
@@ -266,6 +270,11 @@ export class RecoveryScan {
       this.queues.recordEntry(uid, Math.min(epoch, this.queues.lastEpoch(uid) || epoch), index, this.#segmentId)
     }
     return this.damaged.has(location)
+  }
+
+  /** Damage to a target hardly ever yields the index that follows the last one of a queue. */
+  #isNext({ uid, index }: DamagedTarget): boolean {
+    return index === this.queues.lastIndex(uid) + 1
   }
 
   /** The targets of a damaged message may themselves be damaged. */
