@@ -49,6 +49,7 @@ import { type BrokerCounters, countsChurn, type ProtocolCounters, type ProtocolS
 import { isLinkProbe } from './node/link-probes.ts'
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
+import { applyPermissionChanges } from './permission-changes.ts'
 import { RouteSweeper } from './route-sweeper.ts'
 import type { LateChannelDelivery, OpenChannel } from './session-channel.ts'
 import { answerSubscriptions } from './subscription-answers.ts'
@@ -174,10 +175,12 @@ export class Broker {
       this.#context.events.readVhosts()
       this.#forgetDeletedVhosts()
       absence.closeSelected(this.#extensions)
+      applyPermissionChanges(this.#connections)
     })
     const stopEvents = metadata.onEvents((events) => {
       for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
       absence.closeSelected(this.#extensions)
+      applyPermissionChanges(this.#connections, events)
     })
     return () => {
       stopRestores()

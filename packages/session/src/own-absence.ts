@@ -4,8 +4,6 @@
  *
  * ABSENCE-6 A connection is closed if the cluster may have given one of its `Holdings` to another client. Output that
  * still waits is dropped, so a node that wakes from a stall delivers nothing from a leadership that has moved.
- * ABSENCE-9 A permission that was revoked during the absence ends its subscriptions as soon as this node applies the
- * change, and so before the node returns (ABSENCE-8).
  */
 import { type MetadataEvent, mayMemberReturn, type QueueRecord } from '@warren/model'
 import type { BrokerExtension } from './broker-assembly.ts'
@@ -23,8 +21,6 @@ export class OwnAbsence {
   /** The current change of the metadata has begun an absence. */
   #hasBegun = false
   readonly #lost = new Set<OpenConnection>()
-  /** The generation of the permissions at the last check of all connections. */
-  #checkedGeneration: number | undefined = undefined
 
   constructor(broker: BrokerContext, connections: ReadonlyMap<number, OpenConnection>) {
     this.#broker = broker
@@ -40,7 +36,6 @@ export class OwnAbsence {
   /** As `onEvents`, for a snapshot. */
   onRestored(): void {
     const { current: metadata } = this.#broker.metadata
-    this.#checkedGeneration = undefined
     this.#selectHolders()
     for (const connection of this.#connections.values()) {
       for (const uid of connection.session?.holdings.missingQueues(metadata) ?? []) this.#loseQueue(connection, uid)
@@ -63,7 +58,6 @@ export class OwnAbsence {
       connection.sink.forceClose(REASON, 'nodeIsolated')
       connection.destroy('nodeIsolated', REASON)
     }
-    this.#recheckPermissions()
   }
 
   get #isAbsent(): boolean {
@@ -94,13 +88,5 @@ export class OwnAbsence {
   #loseQueue(connection: OpenConnection, uid: QueueRecord['uid']): void {
     connection.session?.holdings.releaseQueue(uid)
     if (this.#isAbsent) this.#lost.add(connection)
-  }
-
-  /** Ends the subscriptions whose permission was revoked during the absence, before the node returns. */
-  #recheckPermissions(): void {
-    const { generation } = this.#broker.metadata.current.access
-    if (generation === this.#checkedGeneration) return
-    this.#checkedGeneration = generation
-    for (const connection of this.#connections.values()) connection.recheckPermissions()
   }
 }

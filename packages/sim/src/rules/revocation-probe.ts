@@ -5,11 +5,11 @@ import type { ProbeVhost } from './probe-vhost.ts'
 
 const USER = 'contractor' as UserName
 const QUEUE = 'salaries'
-/** guarantees.md, "Revoked access ends". */
-const REVOCATION_MS = 5_000
+/** Long enough for the consumer's stopped node to be declared unreachable. */
+const STALL_MS = 5_000
 
 export interface RevocationProbe {
-  /** Revokes the permission, and publishes through `node` once that must have taken effect. */
+  /** Revokes the permission, and publishes through `node` as soon as that is confirmed. */
   revoke(node: SimNode): Promise<void>
   finish(): Promise<void>
 }
@@ -29,10 +29,10 @@ export async function startRevocationProbe(vhost: ProbeVhost, consumerNode: SimN
     revoke: async (node) => {
       cluster.choices.choose(vhost.name, 'accessRefused')
       await cluster.commit([{ kind: 'clearPermissions', user: USER, vhost: vhost.name }])
-      await cluster.pass(REVOCATION_MS)
       const publisher = vhost.connect(node, { setUp: (client) => client.publish(QUEUE, 'secret') })
       await vhost.expect('the publisher has connected', () => publisher.isReady)
       publisher.stop()
+      await cluster.pass(STALL_MS)
     },
     finish: async () => {
       await vhost.expect("SIM-FENCED-3: the revoked user's subscription has ended", () => !consumer.isOpen)

@@ -24,7 +24,9 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('stalls', 'packages/session/src/own-absence.ts', CONSUMING, {
     'keeps-the-owner-of-a-replaced-queue': ['if (this.#isAbsent) this.#lost.add(connection)', '', 'ABSENCE-6'],
-    'returns-with-a-revoked-consumer': ['this.#recheckPermissions()', '', 'ABSENCE-9'],
+  }),
+  ...faultsIn('stalls', 'packages/session/src/permission-changes.ts', CONSUMING, {
+    'returns-with-a-revoked-consumer': ['connection.recheckPermissions()', '{}', 'ABSENCE-9'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/leader/takeover/suspended-consumers.ts', CONSUMING, {
     'takes-a-broken-lane-for-a-departure': ["cause === 'lost' && member.running", 'false', 'SUSPENDED-1'],

@@ -68,3 +68,22 @@ test.each([
   await cluster.pass(LATER_MS)
   expect(await client.kinds()).toEqual([])
 })
+
+test.each([
+  ['cleared', { kind: 'clearPermissions' }, ['channel.close']],
+  ['narrowed', { kind: 'setPermissions', configure: '.*', write: '.*', read: '^other$' }, ['channel.close']],
+  ['changed elsewhere', { kind: 'setPermissions', configure: '', write: '', read: '^q$' }, ['basic.deliver']],
+])('a message that is published after permissions were %s follows the new ones', async (_, change, expected) => {
+  const cluster = await BrokerCluster.open(['a', 'b'])
+  await cluster.addUser('ann', { configure: '.*', write: '.*', read: '.*' })
+  const [consumer, publisher] = [await cluster.open('b', { user: 'ann' }), await cluster.open('a')]
+  for (const client of [consumer, publisher]) await client.channel(1)
+  await publisher.declareQueue(1, 'q')
+  await consumer.call(1, consumeOf('q', 'c', { noAck: true }))
+
+  await cluster.commit({ ...change, user: 'ann', vhost: '/' })
+  publisher.publish(1, 'q', 'secret')
+  await cluster.quiet()
+
+  expect(await consumer.kinds()).toEqual(expected)
+})
