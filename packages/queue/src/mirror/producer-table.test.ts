@@ -129,11 +129,13 @@ describe('a copy of a table of producers', () => {
     expect(table.inheritanceOf(2)).toBeUndefined()
   })
 
-  test('only the last eight changes of the leader are remembered', () => {
+  test('an open queue remembers 1,000 changes of the leader, and a dormant one eight', () => {
     const table = tableOf()
-    for (let epoch = 1; epoch <= 9; epoch += 1) table.promote(epoch, epoch)
+    for (let epoch = 1; epoch <= 1001; epoch += 1) table.promote(epoch, epoch)
+    const dormant = ProducerTable.unpack(table.pack())
 
     expect([1, 2].map((epoch) => table.inheritanceOf(epoch)?.epoch)).toEqual([undefined, 2])
+    expect([993, 994].map((epoch) => dormant.inheritanceOf(epoch)?.epoch)).toEqual([undefined, 994])
   })
 
   describe.each([

@@ -27,8 +27,10 @@ export interface Inheritance {
   readonly lastIndex: number
 }
 
-/** A former leader forwards its messages within a round trip, in which the queue does not move this often. */
-const INHERITANCES_MAX = 8
+/** Each move takes several round trips, so only a stalled node forwards its messages this many moves late. */
+const INHERITANCES_MAX = 1_000
+/** A queue becomes dormant long after the forwarding has ended, and its memory must not grow with its moves. */
+const PACKED_INHERITANCES_MAX = 8
 const NO_INHERITANCES: readonly Inheritance[] = []
 
 /**
@@ -225,13 +227,14 @@ export class ProducerTable {
   pack(): string {
     const producers = Array.from(this.producers(), (producer) => producer.pack())
     const recovered = [...this.#recovered.values()]
-    const packed: PackedTable = [this.since, this.#lastNumber, this.inheritedText, producers, recovered]
+    const inherited = textOf(this.inherited.slice(-PACKED_INHERITANCES_MAX))
+    const packed: PackedTable = [this.since, this.#lastNumber, inherited, producers, recovered]
     return JSON.stringify(packed)
   }
 
   /** `inherited` as pairs of numbers, which are separated by spaces. */
   get inheritedText(): string {
-    return this.inherited.map(({ epoch, lastIndex }) => `${epoch} ${lastIndex}`).join(' ')
+    return textOf(this.inherited)
   }
   set inheritedText(text: string) {
     const pairs = text.matchAll(/(\d+) (\d+)/g)
@@ -339,6 +342,10 @@ function addCommonRuns(into: Producer, a: Producer, b: Producer): void {
     if (lastOfA <= lastOfB) i += 1
     else j += 1
   }
+}
+
+function textOf(inherited: readonly Inheritance[]): string {
+  return inherited.map(({ epoch, lastIndex }) => `${epoch} ${lastIndex}`).join(' ')
 }
 
 function nameOf(node: string, incarnation: number): string {

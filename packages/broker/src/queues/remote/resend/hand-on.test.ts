@@ -180,16 +180,16 @@ describe('a leader that passes its queue on', () => {
     expect(answers).toEqual([false])
   })
 
-  test('forwards to a later leader if the next one is replaced too (FORWARD-1)', async () => {
+  test.each([2, 20])('forwards to the last leader after %i moves (FORWARD-1)', async (moves) => {
     const opened = await open()
     const { cluster, client, pass } = opened
     await publishUnsafe(opened, 'two', 'three')
     cluster.node('a').metadata.isLagging = true
-    pass(b)
-    await cluster.quiet()
-    await cluster.pass(1000) // c is in sync with b.
-    pass(c)
-    await cluster.quiet()
+    for (let move = 0; move < moves; move += 1) {
+      if (move > 0) await cluster.pass(move === 1 ? 1000 : 50) // The other node is in sync with the leader.
+      pass(move % 2 === 0 ? b : c)
+      await cluster.quiet()
+    }
     cluster.node('a').metadata.isLagging = false
     await release(opened)
     expect(shown(await client.all())).toEqual(['ack 2'])
