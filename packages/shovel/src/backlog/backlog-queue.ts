@@ -1,7 +1,7 @@
 /**
  * Declares the queue of a shovel's backlog.
  *
- * SHOVEL-19 A full backlog rejects publishes, because dropping the oldest would lose confirmed messages.
+ * SHOVEL-19 A full backlog rejects publishes, and no backlog expires by default, so that no confirmed message is lost.
  * SHOVEL-20 Only a lasting refusal makes a shovel use a temporary queue. It waits for a backlog that is unavailable, and
  * never deletes one that has messages.
  */
@@ -12,8 +12,6 @@ import type { JsonObject } from '../parameters/field-rules.ts'
 
 /** An hour of 300 messages of 1 kB a second. */
 const BYTES_MAX = 1_073_741_824
-/** A remote queue outlives a shovel that could not delete it by this long. Each attempt to start the shovel renews it. */
-const REMOTE_EXPIRES_MS = 7 * 24 * 3_600_000
 /** The queue survives the node that runs its shovel, and failed runs use up no delivery limit. */
 const REPLICATED = { 'x-queue-type': 'quorum', 'x-delivery-limit': -1 }
 
@@ -92,7 +90,7 @@ export async function deleteQueue(source: ClientConnection, queue: string): Prom
 function argumentChoices(source: ClientConnection, wish: BacklogWish): readonly JsonObject[] {
   const isLocal = source.address.host === undefined
   const limits = { 'x-max-length-bytes': BYTES_MAX, 'x-overflow': 'reject-publish' }
-  const plain = { ...limits, ...(isLocal ? {} : { 'x-expires': REMOTE_EXPIRES_MS }), ...wish.arguments }
+  const plain = { ...limits, ...wish.arguments }
   const isReplicated = isLocal && wish.mayReplicate && wish.arguments['x-queue-type'] === undefined
   return isReplicated ? [{ ...REPLICATED, ...plain }, plain] : [plain]
 }

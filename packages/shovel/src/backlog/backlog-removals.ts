@@ -15,7 +15,7 @@ import { type Backlog, connectionNameOf, isTopicAddress, storedBacklogOf, stored
 /** The stopped run closes its connections meanwhile. A subscription cannot be deleted while it has a consumer. */
 const FIRST_ATTEMPT_MS = 1_000
 const RETRY_MS = 10_000
-/** An hour. A remote queue then expires by itself. */
+/** An hour. The log then asks the operator to delete the queue. */
 const ATTEMPTS_MAX = 360
 
 interface RemovalOptions extends ConnectionParts {

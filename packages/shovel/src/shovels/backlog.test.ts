@@ -66,7 +66,7 @@ function startNode(script: BasicScript = {}, { replica = currentCluster([hare]),
 describe('the queue of an exchange', () => {
   test.each([
     ['a local source', {}, LIMITS],
-    ['a remote source', REMOTE, { ...LIMITS, 'x-expires': 604_800_000 }],
+    ['a remote source', REMOTE, LIMITS],
     ['src-queue-args', { 'src-queue-args': { 'x-max-length-bytes': 5 } }, { ...LIMITS, 'x-max-length-bytes': 5 }],
   ])('is durable and limited with %s (SHOVEL-19)', async (_, changes, expected) => {
     const node = startNode()

@@ -147,7 +147,7 @@ export class ShovelRun {
     const backlog = needsBacklog(this.#settings) ? await this.#owner.backlog() : undefined
     const open = (): Promise<OpenSource> =>
       named('source', openSource(this.#connections, this.#settings, rotation, backlog))
-    // A backlog must collect messages, and must not expire, while the destination is down.
+    // A backlog must collect messages, and must not reach an `x-expires`, while the destination is down.
     const early = backlog && (await open())
     if (early !== undefined) this.#owner.backlogOpened(early.backlogProblem)
     const to = await named('destination', openDestination(this.#connections, this.#settings, tally)).catch(
