@@ -376,3 +376,69 @@ describe.each(['TCP', 'TLS'])('slowly read input over %s', (layer) => {
     expect(reader.readBytes - TEXT.length).toBe(bytes === 0 ? 'last'.length : 0)
   })
 })
+
+describe('slowly read input over WebSocket', () => {
+  const TEXT = 'x'.repeat(300_000)
+
+  /** Resolves when the node has read `TEXT` from a paused socket. */
+  async function sendWhilePaused() {
+    const { events, fence, accept, port } = await listenBehindFence('WebSocket')
+    fence.isInputHeld = false
+    const webSocket = new WebSocket(`ws://127.0.0.1:${port}/`).on('error', () => {})
+    onTestFinished(() => webSocket.terminate())
+    await once(webSocket, 'open')
+    const [[transport]] = accept.mock.calls
+    const reader = {
+      readBytes: 0,
+      heldBytes: 0,
+      slowInputAdded: (bytes, heldBytes) => Object.assign(reader, { readBytes: reader.readBytes + bytes, heldBytes }),
+      slowInputRemoved: (heldBytes) => Object.assign(reader, { heldBytes }),
+    }
+    transport.pauseReading()
+    transport.readSlowly(reader, true)
+    webSocket.send(TEXT)
+    await until(() => reader.readBytes > TEXT.length)
+    return { events, webSocket, transport, reader }
+  }
+
+  test("waits for the end of the pause, and so does the answer to the client's close", async () => {
+    const { events, webSocket, transport, reader } = await sendWhilePaused()
+    const { readBytes } = reader
+    webSocket.close()
+    await until(() => reader.readBytes > readBytes)
+    expect(events).toEqual([])
+    expect(webSocket.readyState).toBe(WebSocket.CLOSING)
+    expect(reader.heldBytes).toBeGreaterThan(TEXT.length)
+
+    transport.resumeReading()
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}closed`)
+    expect(reader.heldBytes).toBe(0)
+  })
+
+  test('precedes the input that is still in the socket', async () => {
+    const { events, webSocket, transport, reader } = await sendWhilePaused()
+    transport.readSlowly(reader, false)
+    webSocket.send('last')
+
+    transport.resumeReading()
+    await until(() => events.includes('last'))
+
+    expect(events.join('')).toBe(`${TEXT}last`)
+  })
+
+  test.each([
+    ['end', (socket) => socket.end()],
+    ['failure', (socket) => socket.resetAndDestroy()],
+  ])('reaches the protocol before the %s of the socket', async (_, close) => {
+    const { events, webSocket, transport } = await sendWhilePaused()
+    close(webSocket._socket)
+    for (let turn = 0; turn < 20; turn += 1) await nextTurn()
+
+    transport.resumeReading()
+    await until(() => events.includes('closed'))
+
+    expect(events.join('')).toBe(`${TEXT}closed`)
+  })
+})

@@ -180,9 +180,14 @@ export class SocketTransport implements Transport {
     this.#readAgain()
   }
 
-  /** The listener must then offer each chunk to `keepsInput`. `deliver` gets the kept input later. */
-  allowSlowReading(socket: HalfOpenSocket, deliver: (chunk: Buffer, bytes: number) => void): void {
+  /** From `prepare` on, the listener must offer each chunk to `keepsInput`. `deliver` gets the kept input later. */
+  allowSlowReading(
+    socket: HalfOpenSocket,
+    deliver: (chunk: Buffer, bytes: number) => void,
+    prepare?: () => void,
+  ): void {
     this.readSlowly = (reader: SlowReader, isReading: boolean): void => {
+      prepare?.()
       this.#isReadingSlowly = isReading
       if (isReading) this.#slowInput ??= new SlowInput(socket, reader, deliver)
       else this.#socket.pause()
@@ -231,24 +236,31 @@ export class SocketTransport implements Transport {
    *
    * A failed socket does not wait, and any output ends the wait. Otherwise a consumer without acknowledgements would
    * keep losing messages to the closed socket.
-   *
-   * READ-3. The kept input comes first, despite a pause. It is too large for one turn, so each turn passes on one read.
    */
   socketClosed(error: Error | undefined, report: () => void): void {
-    this.isSocketClosed = true
-    if (this.hasKeptInput && !this.#isClosedByNode) {
-      this.#slowInput?.deliverCharged(BLOCKS_PER_READ)
-      setImmediate(() => this.socketClosed(error, report))
-      return
-    }
+    this.afterKeptInput(() => {
+      const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
+      if (!this.#delaysClose || !mayWait) {
+        report()
+        return
+      }
+      if (this.#heldClose === undefined) this.#heldCloses.count += 1
+      this.#heldClose = report
+    })
+  }
 
-    const mayWait = error === undefined && this.#isLoggedIn && !this.#isClosedByNode
-    if (!this.#delaysClose || !mayWait) {
-      report()
+  /**
+   * READ-3. The socket has closed. Its kept input comes first, despite a pause. It is too large for one turn, so each turn
+   * passes on one read.
+   */
+  afterKeptInput(done: () => void): void {
+    this.isSocketClosed = true
+    if (!this.hasKeptInput || this.#isClosedByNode) {
+      done()
       return
     }
-    if (this.#heldClose === undefined) this.#heldCloses.count += 1
-    this.#heldClose = report
+    this.#slowInput?.deliverCharged(BLOCKS_PER_READ)
+    setImmediate(() => this.afterKeptInput(done))
   }
 
   /** As with plain TCP, the protocol learns of the end of a TLS socket only when it reads again. */

@@ -21,6 +21,7 @@ import { encryptInSlices } from './tls/sliced-encryption.ts'
 import { TlsRecords } from './tls/tls-records.ts'
 import { type AcceptedClient, type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
 import { readBeforeFailure } from './unread-input.ts'
+import { allowSlowWebSocketReading } from './web-socket/slow-reading.ts'
 import type { WebSocketAcceptor, WebSocketOptions } from './web-socket/web-socket-acceptor.ts'
 
 const READ_BYTES = 262_144
@@ -348,8 +349,9 @@ export class TcpListener {
           transport.tlsRecords = records
           socket.on('data', ({ length }: Buffer) => records.decrypted(length))
         }
+        allowSlowWebSocketReading(transport, socket)
         stream.listen(
-          (chunk) => this.#received(client, chunk, chunk.length),
+          (chunk) => this.#deliver(client, chunk, chunk.length),
           (error, cause) => {
             if (cause !== undefined) transport.recordClose(cause, error?.message)
             transport.socketClosed(error, () => client.connection?.transportClosed(error))
