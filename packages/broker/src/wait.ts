@@ -75,8 +75,8 @@ export function outageOfMember(member: MemberRecord | undefined): Outage {
 }
 
 /** A durable queue outlasts its node, so it may return for as long as it exists. */
-export function outageOfQueue(metadata: Metadata, queue: QueueRecord): Outage {
-  if (queue.durable) return 'absent'
+export function outageOfQueue(metadata: Metadata, queue: QueueRecord, outlastsNode = queue.durable): Outage {
+  if (outlastsNode) return 'absent'
   if (queue.state !== 'down') return 'disconnected'
   return awaitsReturn(metadata, queue) ? 'absent' : 'gone'
 }

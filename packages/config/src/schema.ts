@@ -254,6 +254,12 @@ const PROTOCOL_SETTINGS = {
     default: 1_000_000_000,
     text: 'Maximum size of the dead-lettered, due and committed messages without a target that a node retains. Beyond it, the oldest are dropped. With 0, only queues with `retain-dropped` keep them.',
   }),
+  waitingBytesMax: single({
+    key: 'waiting_publishes_limit',
+    type: strict(byteCount(0, 1e15, '2GiB')),
+    default: 2_147_483_648,
+    text: 'Maximum size of the publishes without confirms that wait on a node for unavailable queues. With 0, they wait only in memory, and are dropped when the node of their queue stops or is declared down.',
+  }),
   standbySyncBytesPerSecond: single({
     key: 'standby_sync_rate',
     type: strict(byteCount(65_536, 1e12, '50MB')),

@@ -216,7 +216,9 @@ function openServices(
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')
   const spareDiskBytes = (): number =>
     (resources.diskFreeBytes ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(limits)
-  broker.directory.dispatcher.waiting.space.spareDiskBytes = spareDiskBytes
+  const { space } = broker.directory.dispatcher.waiting
+  space.spareDiskBytes = spareDiskBytes
+  space.bytesMax = config.waitingBytesMax
   broker.directory.standby.replicas.capacity.resources = () => ({
     hasMemoryAlarm: resources.alarms.includes('memory'),
     hasDiskAlarm: resources.alarms.includes('disk'),

@@ -95,8 +95,6 @@ export class ChannelPublisher implements Publisher {
   #freshUntilMs = 0
   /** The last barrier could not confirm that a queue does not exist. */
   #hasDoubt = false
-  /** The channel has published without a confirm, so messages of its own may be waiting for their queues. */
-  #mayHaveWaiting = false
   /** Until then no queue is given message groups, because an attempt has failed. */
   #groupsPausedUntilMs = 0
 
@@ -270,7 +268,7 @@ export class ChannelPublisher implements Publisher {
     const { host, broker } = scope
     const { dispatcher } = broker
     let gate: FlowGate | undefined
-    if (this.#mayHaveWaiting && !dispatcher.waiting.isEmpty)
+    if (scope.mayHaveWaiting && !dispatcher.waiting.isEmpty)
       gate = dispatcher.waiting.gateBefore(host.vhost, targets, this.#mayWait)
     // TRANSIT-2. The message of a transaction goes no further until its commit.
     if (isTransitFull(host.account) && this.transaction === undefined)
@@ -396,7 +394,7 @@ export class ChannelPublisher implements Publisher {
     // A message that its queue has synced is synced by its targets too.
     if (host.isForwarder === true && this.#confirms !== undefined) message.persist()
     message.mayWait = confirms === undefined || this.isOutcomeIgnored
-    this.#mayHaveWaiting ||= message.mayWait
+    this.#scope.mayHaveWaiting ||= message.mayWait
     if (message.mayWait && this.#confirms !== undefined) this.#confirms.ignoredSeqNo = this.#lastSeqNo
 
     // If all its queues are down, the message is returned and then rejected. Confirms are sent at the end of the turn.
@@ -424,7 +422,8 @@ export class ChannelPublisher implements Publisher {
       if (confirms !== undefined) this.#lastSeqNo += message.runLength - 1
     }
     message.dropSource()
-    if (isMissed && targets.some(({ record }) => record.durable)) this.#closeAfterDrop('outageBufferFull')
+    if (isMissed && targets.some(({ record }) => this.#scope.broker.dispatcher.waiting.outlastsNode(record)))
+      this.#closeAfterDrop('outageBufferFull')
   }
 
   /** WAITING-2. No queue has the message, and a client without confirms notices only the end of its connection. */
@@ -515,7 +514,7 @@ export class ChannelPublisher implements Publisher {
 
     this.published += 1
     host.counters.messageBytes.add(message.bodyBytes)
-    this.#mayHaveWaiting = true
+    this.#scope.mayHaveWaiting = true
     const gate = waiting.addUnrouted(host.vhost, message, this.#confirms?.deferred)
     if (gate !== undefined) host.waitAtGate(gate)
     if (this.#confirms !== undefined) this.#lastSeqNo += 1

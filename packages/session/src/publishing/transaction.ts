@@ -18,7 +18,7 @@ import {
 } from '@warren/broker'
 import { assert, MessageRef, NO_TTL, type QueueUid } from '@warren/kernel'
 import { isExpiryLossless, type QueueRecord } from '@warren/model'
-import type { Lease } from '@warren/resources'
+import type { FlowGate, Lease } from '@warren/resources'
 import { type Commit, type CommitOutcome, type CommitPublish, type Removals, readPublish } from '@warren/transactions'
 import type { Deliveries } from '../consuming/deliveries.ts'
 import type { CheckedMessage } from '../node/direct-replies.ts'
@@ -215,6 +215,12 @@ export class Transaction {
   /** `done` is called when the commit is safe. Any other outcome is an error. */
   commit(done: () => void): void {
     const scope = this.#scope
+    const gate = this.#gateBehindWaiting()
+    if (gate !== undefined) {
+      scope.awaitTurn(() => this.commit(done), 0, gate)
+      return
+    }
+
     const revocation = this.#permissions.revocation()
     if (revocation !== undefined) {
       this.rollback()
@@ -270,6 +276,16 @@ export class Transaction {
         done()
       })
     })
+  }
+
+  /** WAITING-1. A shut gate if the commit would overtake the channel's earlier publishes without confirms. */
+  #gateBehindWaiting(): FlowGate | undefined {
+    const { broker, host, mayHaveWaiting } = this.#scope
+    const { waiting } = broker.dispatcher
+    if (!mayHaveWaiting || waiting.isEmpty || this.#publishes.length === 0) return undefined
+
+    const targets = new Set(this.#withCurrentTargets(this.#publishes).flatMap((publish) => publish.targets))
+    return waiting.gateBefore(host.vhost, [...targets], false)
   }
 
   /** EXPIRY-12. The schedule would accept a message for a queue that has expired since the publish, so the commit fails. */

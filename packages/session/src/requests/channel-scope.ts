@@ -136,6 +136,8 @@ export class ChannelScope {
   finishedWaits = 0
   /** Why the last `refresh` could not confirm an absence: no quorum, or a partition. Undefined if it could. */
   doubt: string | undefined = undefined
+  /** The channel has published without a confirm, so messages of its own may be waiting for their queues. */
+  mayHaveWaiting = false
   /** Runs the current request from its beginning. */
   #run: (() => void) | undefined = undefined
   /** False once the metadata has been refreshed for the current request. */

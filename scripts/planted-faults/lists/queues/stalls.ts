@@ -9,6 +9,9 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/waiting/waiting-publishes.ts', 'test/sim/stalls.test.ts', {
     'forgets-its-files-at-a-start': ['waitingFolder?.takeFound() ?? []', '[]', 'SIM-STALL-6'],
   }),
+  ...faultsIn('stalls', 'packages/broker/src/queues/remote/waiting/sent-copies.ts', OUTAGES, {
+    'skips-a-copy-that-has-not-arrived': ['number < report.next', 'true', 'REPLAY-9'],
+  }),
   ...faultsIn('stalls', 'packages/session/src/consuming/failover.ts', CONSUMING, {
     'cancels-a-suspended-consumer': ["servesAlone ? 'retry' : 'awaitReturn'", "'cancel'", 'RESUME-1'],
     'resumes-on-stale-metadata': ['!isCurrent && !servesAlone', 'false', 'RESUME-2'],
@@ -37,7 +40,8 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'replays-to-a-queue-that-is-down': ['return isMemberAbsent(member)', 'return false', 'REPLAY-3'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', OUTAGES, {
-    'reports-an-unsynced-publish': ['sequence <= messageLog.durableSequence', 'true', 'REPLAY-5'],
+    'reports-an-unsynced-publish': ['note.sequence <= messageLog.durableSequence', 'true', 'REPLAY-5'],
+    'takes-a-busy-disk-for-a-hung-one': ['this.#unsyncedTicks >= HUNG_TICKS', 'true', 'REPLAY-8'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/peer-connection.ts', OUTAGES, {
     'closes-before-its-last-report-arrives': ['this.#replayReceiver.isNumbering', 'false', 'REPLAY-7'],

@@ -137,6 +137,35 @@ test.each([
   expect(drops).toEqual([])
 })
 
+test.each([
+  ['stays stalled', false],
+  ['restarts', true],
+])('a stop repeats none of the publishes that a stalled node has, if it %s (REPLAY-9)', async (_, restarts) => {
+  const { cluster, send, stop, start, contents, drops } = await open()
+  const [a, c] = [cluster.node('a').lanes, cluster.node('c').lanes]
+  c.hold('a')
+  await send('1')
+  await send('2')
+  a.hold('c')
+  await send('3')
+
+  await stop('a')
+  cluster.network.break('a', 'c')
+  a.release('c')
+  c.release('a')
+  if (restarts) {
+    await stop('c')
+    await start('a')
+    await stop('a')
+    await start('c')
+  }
+  await start('a')
+  await send('4')
+
+  expect(await contents()).toEqual(numbers(1, 4))
+  expect(drops).toEqual([])
+})
+
 describe('an orderly stop repeats and loses no publish, although the holding node restarts (REPLAY-7)', () => {
   /** Node c has the unreported publish 1. Its lanes close with their listener, as `GrpcDataLanes` do. */
   async function withUnreportedPublish() {
@@ -268,6 +297,41 @@ test('a node that has crashed gets the publishes that it had not synced, and no 
   ])
 })
 
+describe('behind more than 32 MiB that its disk has not synced (REPLAY-8)', () => {
+  async function withDiskBehind() {
+    const opened = await open()
+    const { disk } = opened.cluster.node('c')
+    const afterPowerLoss = new MemoryDisk()
+    await opened.send('1')
+    for (const [file, bytes] of disk.files) afterPowerLoss.files.set(file, Buffer.from(bytes))
+    disk.hold()
+    await opened.sendLarge(numbers(2, 41), { bytes: 2 ** 20 })
+    return { ...opened, disk, afterPowerLoss }
+  }
+
+  test('a node that crashes gets all publishes again', async () => {
+    const { cluster, afterPowerLoss, contents } = await withDiskBehind()
+
+    await cluster.reboot('c', afterPowerLoss)
+    await cluster.pass(1000)
+
+    expect(await contents()).toEqual(numbers(1, 41))
+  })
+
+  test.each([
+    ['has caught up', ({ disk }) => disk.proceed()],
+    ['hangs', ({ cluster }) => passSlowly(cluster, 4000)],
+  ])('publishers wait only until the disk %s', async (_, end) => {
+    const behind = await withDiskBehind()
+    expect(behind.publisher().transport.isPaused).toBe(true)
+
+    await end(behind)
+    await behind.cluster.quiet()
+
+    expect(behind.publisher().transport.isPaused).toBe(false)
+  })
+})
+
 test('a publish with a confirm waits behind those of its channel on disk, and is nacked before (WAITING-1)', async () => {
   const { cluster, send, sendLarge, stall, declare, contents, publisher } = await open()
   await stall('c')
@@ -280,6 +344,21 @@ test('a publish with a confirm waits behind those of its channel on disk, and is
   await send('10')
 
   expect(await eventsOf(publisher())).toEqual(['basic.nack', 'basic.ack'])
+  expect(await contents()).toEqual(numbers(1, 10))
+})
+
+test('a commit waits behind the publishes of its channel (WAITING-1)', async () => {
+  const { cluster, send, sendLarge, stall, declare, contents, publisher } = await open()
+  await stall('c')
+  await sendLarge(numbers(1, 9))
+  await publisher().call(1, { kind: 'tx.select' })
+  await send('10')
+
+  for (const peer of PEERS.c) cluster.network.connect('c', peer)
+  await declare('nodeReturned', 'c')
+  await publisher().call(1, { kind: 'tx.commit' })
+  await cluster.pass(1000)
+
   expect(await contents()).toEqual(numbers(1, 10))
 })
 
@@ -369,6 +448,23 @@ test('a full disk loses no message that fits into memory (SPILL-4)', async () =>
 
   expect(await contents()).toEqual(numbers(1, 7))
   expect(drops).toEqual([])
+})
+
+test('with the limit 0, publishes wait for a stalled node, but not for one that is gone', async () => {
+  const { cluster, send, stall, resume, stop, start, contents, drops, waiting, publisher } = await open()
+  waiting().space.bytesMax = 0
+  await stall('c')
+  await send('1')
+  await resume('c')
+
+  await stop('c')
+  await send('dropped')
+  await cluster.pass(1000)
+  await start('c')
+
+  expect(await contents()).toEqual(['1'])
+  expect(drops).toEqual(['leaderUnreachable'])
+  expect(await eventsOf(publisher()), 'the connection stays open').toEqual([])
 })
 
 test('no file is written close to the disk alarm', async () => {

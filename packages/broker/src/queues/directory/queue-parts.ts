@@ -124,7 +124,8 @@ export class QueueParts {
 
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax, metadata)
-    this.#waiting = this.#createWaiting(settings)
+    const incarnation = options.incarnation ?? metadata.current.member(nodeId)?.incarnation ?? 0
+    this.#waiting = this.#createWaiting(settings, incarnation)
     this.dispatcher = this.#createDispatcher(settings)
     this.stored = this.#createTotals()
     this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
@@ -157,7 +158,6 @@ export class QueueParts {
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
     })
     this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
-    const incarnation = options.incarnation ?? metadata.current.member(nodeId)?.incarnation ?? 0
     const { buffers } = options.messageLog
     this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
     this.mirrors = new MirrorRegistry({
@@ -321,10 +321,11 @@ export class QueueParts {
     return new MessageDispatcher(this.publisher, this.#waiting, refusals, new TransitMemory(account))
   }
 
-  #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>): WaitingPublishes {
+  #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>, incarnation: number): WaitingPublishes {
     const handleOf = (queue: QueueRecord): QueueHandle => this.#directory.get(queue)
     return new WaitingPublishes({
       ...settings,
+      incarnation,
       log: settings.log.scope('queue'),
       handleOf,
       refusesConfirms: () => this.dispatcher.refusesConfirms,

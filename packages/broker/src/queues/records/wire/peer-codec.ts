@@ -29,6 +29,8 @@
  *   settled     u8 failed | u32 count | count x (u64 first, u32 length) of publish sequences | after a failure,
  *               its text in UTF-8 (failure-codec.ts)
  *   received    u64 number of the last numberedPublish
+ *   handled     u32 an incarnation of the receiver, or 0 | u64 first of its numbers that the sender has not had. It is
+ *               sent once in a session, and needs `replayAfterRestart`.
  *   flow        u8 stopped: the log or a mirror is behind, so publishers must wait
  *   deliver     u32 consumer | u64 index | u8 flags (bit 0 redelivered, bit 1 use the receiver's replica, bit 2 TTL,
  *               bit 3 failures) | with bit 2 u64 remaining TTL | with bit 3 u32 failed attempts | content, or
@@ -92,6 +94,7 @@ export const KIND_WITHDRAW = 29
 export const KIND_BROWSE = 30
 /** u8 1 while the sender's log has too many unsynced bytes, then 0 (LOGBACKLOG-1). Needs `reportsLogBacklog`. */
 export const KIND_LOG_BACKLOG = 52
+export const KIND_HANDLED = 53
 /** Every record about streams. See streams/protocol/stream-messages.ts. */
 export const KIND_STREAM = 64
 
@@ -100,6 +103,7 @@ export const PUBLISH_HEADER_BYTES = 10
 export const CREDIT_RECORD_BYTES = 12
 export const NUMBERING_BYTES = 24
 export const RECEIVED_BYTES = 8
+export const HANDLED_BYTES = 12
 export const UID_BYTES = 8
 export const HISTORY_BYTES = 8
 export const DELIVER_HEADER_BYTES = 13

@@ -89,6 +89,8 @@ function fixedBytes(kind: number): number {
       return peer.NUMBERING_BYTES
     case peer.KIND_RECEIVED:
       return peer.RECEIVED_BYTES
+    case peer.KIND_HANDLED:
+      return peer.HANDLED_BYTES
     case peer.KIND_CLOCK:
       return peer.CLOCK_BYTES
     case peer.KIND_CREDIT:

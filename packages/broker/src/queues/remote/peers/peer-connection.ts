@@ -2,7 +2,7 @@
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
-import type { Clock, Lineage, Log, MessageRef, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
+import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
@@ -12,6 +12,7 @@ import {
   isForLeader,
   KIND_CLOCK,
   KIND_FLOW,
+  KIND_HANDLED,
   KIND_LOG_BACKLOG,
   KIND_NUMBERED_PUBLISH,
   KIND_NUMBERING,
@@ -23,6 +24,7 @@ import { PeerLane, type PeerLaneListener } from '../../records/wire/peer-lane.ts
 import { isWellFormed } from '../../records/wire/record-layout.ts'
 import { KIND_PRODUCE, KIND_PRODUCED } from '../../records/wire/resend-codec.ts'
 import { isStandbyKind } from '../../records/wire/standby-codec.ts'
+import type { WaitingPublishes } from '../waiting/waiting-publishes.ts'
 import { PeerClient } from './client/peer-client.ts'
 import type { LocatesReplicated } from './client/remote-consumer.ts'
 import { LaneClock } from './lane-clock.ts'
@@ -44,7 +46,7 @@ export interface PeerConnectionOptions {
   readonly lanes: DataLanes
   readonly buffers: BufferPool
   readonly messageLog: ReceiverOptions['messageLog']
-  readonly waiting: { keep(uids: readonly QueueUid[], message: MessageRef): boolean }
+  readonly waiting: Pick<WaitingPublishes, 'keep' | 'sentCopies'>
   readonly metadata: Pick<MetadataAccess, 'current' | 'isStalled'>
   /** The current lineage of this node's metadata. */
   readonly lineage: () => Lineage
@@ -132,7 +134,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       options.resendBuffers.slabs,
       options.publisher.time,
     )
-    this.#replayReceiver = new ReplayReceiver(replay)
+    this.#replayReceiver = new ReplayReceiver({ ...replay, stopPeer: (gate) => this.#server?.considerFlow(gate) })
     this.client = new PeerClient({
       refusals: options.refusals,
       replay: this.#replaySender,
@@ -185,6 +187,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       scheduleFlush: this.#scheduleFlush,
     })
     log.info('peer session for queues opened', { peer: this.lane.peer })
+    this.#replayReceiver.reportProgress()
     this.#replaySender.opened()
     changed()
     this.#options.mirrors.opened(this.lane.peer)
@@ -237,6 +240,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
       this.#logBacklogReported(buffer[start] === 1)
       return true
     }
+    if (kind === KIND_HANDLED) {
+      this.#options.waiting.sentCopies.reported(peer, readU32(buffer, start), readU64(buffer, start + 4))
+      return true
+    }
     if (isForLeader(kind)) return this.#server === undefined || this.#server.record(kind, buffer, start, end)
     if (kind === KIND_NUMBERING) this.#replayReceiver.numbering(buffer, start)
     else if (kind === KIND_CLOCK) this.#clock.receive(buffer, start)
@@ -271,12 +278,12 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   tick(): void {
     this.#options.logBacklog.synced()
     this.#replaySender.tick()
-    this.#replayReceiver.report()
+    this.#replayReceiver.tick()
   }
 
   /** The log has synced a block, and may begin the next one at once. */
   logSynced(): void {
-    this.#replayReceiver.flush()
+    this.#replayReceiver.logSynced()
   }
 
   /** No further session follows. `isAnswering`: the peer can be assumed to have handled this node's records. */

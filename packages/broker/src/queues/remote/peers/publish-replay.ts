@@ -21,6 +21,7 @@ import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../
 import { KIND_NUMBERED_PUBLISH, KIND_NUMBERING, NUMBERING_BYTES } from '../../records/wire/peer-codec.ts'
 import type { PeerLane } from '../../records/wire/peer-lane.ts'
 import { writePublish } from '../../records/wire/write-publish.ts'
+import type { WaitingPublishes } from '../waiting/waiting-publishes.ts'
 import type { RemotePublishes } from './client/remote-publishes.ts'
 import { type SlabPool, UnconfirmedPublishes } from './unconfirmed-publishes.ts'
 
@@ -41,7 +42,7 @@ export interface ReplayOptions {
 
 interface SenderOptions extends ReplayOptions {
   readonly refusals: Refusals
-  readonly waiting: { keep(uids: readonly QueueUid[], message: MessageRef): boolean }
+  readonly waiting: Pick<WaitingPublishes, 'keep'>
   /** Returns the sequence under which the peer will answer in this session. */
   readonly track: RemotePublishes['add']
 }
@@ -198,12 +199,12 @@ export class ReplaySender implements ConfirmParts {
 
   /** The peer may have received some of the copies, but has not reported them. */
   #discard(copies: UnconfirmedPublishes, cause: Cause): void {
-    const { refusals, waiting } = this.#options
+    const { refusals, waiting, lane, incarnation } = this.#options
     for (const [number, targets] of this.#eachCopy()) {
       const tracker = copies.takeTracker(number)
       const hasArrived = this.#hasEndedInOrder || number <= this.#everReported
       // This node is stopping if it keeps the copy, so no client is left to ask for the outcome.
-      if (!hasArrived && waiting.keep(targets, copies.found)) continue
+      if (!hasArrived && waiting.keep(targets, copies.found, { peer: lane.peer, incarnation, number })) continue
       if (tracker !== undefined || !hasArrived) failPart(refusals, tracker, copies.takenSeqNo, { cause })
     }
     this.received(copies.next - 1)

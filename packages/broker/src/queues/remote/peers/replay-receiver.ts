@@ -7,27 +7,43 @@
  * REPLAY-6 A transient publish needs no note, so a restarted node cannot know whether it has had one, and skips it.
  * REPLAY-7 A node that stops in order reports every publish that it has handled, and handles none after that. It closes
  * the lane, which discards the batches in transit, only when the peer has answered a barrier behind that report, or
- * after `LEAVE_MS_MAX`. A copy that the peer saves at its own stop loses its number, and would be stored again.
+ * after `LEAVE_MS_MAX`.
+ * REPLAY-8 The sender's copies are bounded: beyond `UNSYNCED_BYTES_MAX`, its publishers wait for this node's disk. Only
+ * a disk that hangs gives up REPLAY-5 instead, because it must not stop the publishes that need no disk.
+ * REPLAY-9 A copy that the sender saves at its own stop keeps its number. Each session begins with the progress of the
+ * last incarnation that has numbered its publishes, so the restarted sender skips the copies that this node has had.
  */
-import { readU16, readU32, readU64, writeU64 } from '@warren/codec'
+import { readU16, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { Fifo, HEAD_PERSISTENT, headFlags } from '@warren/kernel'
 import { hasCapability, isMemberAbsent } from '@warren/model'
+import { FlowGate } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
-import { KIND_RECEIVED, PUBLISH_HEADER_BYTES, RECEIVED_BYTES, UID_BYTES } from '../../records/wire/peer-codec.ts'
+import {
+  HANDLED_BYTES,
+  KIND_HANDLED,
+  KIND_RECEIVED,
+  PUBLISH_HEADER_BYTES,
+  RECEIVED_BYTES,
+  UID_BYTES,
+} from '../../records/wire/peer-codec.ts'
 import type { ReplayOptions } from './publish-replay.ts'
 
 /** A report costs a write, so it waits for this much or for the next tick. */
 const REPORT_BYTES = 262_144
 const REPORT_COUNT = 512
-/** The sender's copies must not grow while this node's disk hangs, so beyond this size they are reported unsynced. */
+/** REPLAY-8. A busy disk syncs this much in a fraction of a second. */
 const UNSYNCED_BYTES_MAX = 33_554_432
+/** REPLAY-8. A disk hangs if it completes no sync in this many ticks, which are at least two seconds. */
+const HUNG_TICKS = 3
 /** The key is followed by the peer's id. The value is `incarnation next firstAccepted`. */
 const NOTE_PREFIX = 'replay '
 
 export interface ReceiverOptions extends ReplayOptions {
   readonly messageLog: Pick<MessageLog, 'appendedSequence' | 'durableSequence' | 'appendNodeNote' | 'nodeNotes'>
   readonly turn: Pick<Turn, 'queueDirty' | 'logDirty'>
+  /** Stops the peer's publishers until the gate opens. */
+  readonly stopPeer: (gate: FlowGate) => void
 }
 
 /** The publishes from `first` on are reported when the log has synced `sequence`. */
@@ -65,6 +81,12 @@ export class ReplayReceiver implements TurnMember {
   /** `#next` and `#bytes` at the last attempt to report. */
   #checkedNext = 0
   #checkedBytes = 0
+  /** REPLAY-8. Each session has its own. */
+  #gate = new FlowGate()
+  /** The ticks since the last sync, while notes have waited for one. */
+  #unsyncedTicks = 0
+  /** REPLAY-9. */
+  #hasReportedProgress = false
 
   constructor(options: ReceiverOptions) {
     this.#options = options
@@ -111,6 +133,21 @@ export class ReplayReceiver implements TurnMember {
     this.#firstAccepted = this.#next + 1
   }
 
+  /** REPLAY-9. Call it when a session opens, after which no record of an earlier one can follow. */
+  reportProgress(): void {
+    const { lane, scheduleFlush } = this.#options
+    if (this.#hasReportedProgress || !lane.isOpen || !this.#writesNotes) return
+    this.#hasReportedProgress = true
+
+    const isKnown = this.#peerIncarnation !== undefined
+    const [incarnation = 0, next = 0] = isKnown ? [this.#peerIncarnation, this.#firstNew] : this.#readNote()
+    lane.writer.begin(KIND_HANDLED, HANDLED_BYTES)
+    writeU32(lane.writer.buffer, lane.writer.offset, incarnation)
+    writeU64(lane.writer.buffer, lane.writer.offset + 4, next)
+    lane.writer.end()
+    scheduleFlush()
+  }
+
   /** Handles a numbering record. */
   numbering(buffer: Buffer, start: number): void {
     const peerIncarnation = readU32(buffer, start)
@@ -138,8 +175,7 @@ export class ReplayReceiver implements TurnMember {
 
   /** REPLAY-5. Without the capability, an earlier run may have had all copies without a note. */
   #recall(firstUnsent: number): void {
-    const note = this.#options.messageLog.nodeNotes().get(NOTE_PREFIX + this.#options.lane.peer)
-    const [incarnation, next = 0, firstAccepted = 0] = note?.split(' ').map(Number) ?? []
+    const [incarnation, next = 0, firstAccepted = 0] = this.#readNote()
     if (!this.#writesNotes) {
       this.#firstNew = firstUnsent
       this.#firstAccepted = firstUnsent
@@ -147,6 +183,12 @@ export class ReplayReceiver implements TurnMember {
       this.#firstNew = Math.max(this.#next, next)
       this.#firstAccepted = firstAccepted
     }
+  }
+
+  #readNote(): readonly number[] {
+    const { messageLog, lane } = this.#options
+    const note = messageLog.nodeNotes().get(NOTE_PREFIX + lane.peer)
+    return note?.split(' ').map(Number) ?? []
   }
 
   get #writesNotes(): boolean {
@@ -182,17 +224,39 @@ export class ReplayReceiver implements TurnMember {
     this.flush()
     this.isNumbering = false
     this.#reported = Number.POSITIVE_INFINITY
+    this.#gate = new FlowGate()
+    this.#hasReportedProgress = false
+  }
+
+  /** Called every second. */
+  tick(): void {
+    if (this.#unsynced.size > 0) this.#unsyncedTicks += 1
+    this.reportProgress() // The feature flag may have been enabled during the session.
+    this.report()
+  }
+
+  /** The log has synced a block, and may begin the next one at once. */
+  logSynced(): void {
+    this.#unsyncedTicks = 0
+    this.flush()
+    if (this.#gate.isShut) this.report()
   }
 
   /** `isLeaving`: this node stops in order, so it is about to sync its log, and the peer need not keep any copy. */
   report(isLeaving = false): void {
-    const { lane, messageLog, scheduleFlush } = this.#options
-    const isReportable = ({ sequence, bytes }: UnsyncedNote): boolean =>
-      sequence <= messageLog.durableSequence || this.#bytes - bytes > UNSYNCED_BYTES_MAX
+    const { lane, messageLog, scheduleFlush, stopPeer } = this.#options
+    const isFarBehind = ({ bytes }: UnsyncedNote): boolean => this.#bytes - bytes > UNSYNCED_BYTES_MAX
+    const isReportable = (note: UnsyncedNote): boolean =>
+      note.sequence <= messageLog.durableSequence || (this.#unsyncedTicks >= HUNG_TICKS && isFarBehind(note))
     this.#checkedNext = this.#next
     this.#checkedBytes = this.#bytes
     let oldest = this.#unsynced.peek()
     for (; oldest !== undefined && isReportable(oldest); oldest = this.#unsynced.peek()) this.#unsynced.shift()
+
+    if (oldest !== undefined && isFarBehind(oldest)) {
+      this.#gate.shut()
+      stopPeer(this.#gate)
+    } else this.#gate.open()
 
     const firstUnsafe = oldest?.first ?? (this.#unnotedFirst > 0 ? this.#unnotedFirst : this.#next)
     const last = (isLeaving ? this.#next : Math.min(firstUnsafe, this.#next)) - 1

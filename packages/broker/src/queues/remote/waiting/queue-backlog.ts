@@ -2,6 +2,7 @@
 import { Fifo, type MessageRef, type QueueUid, type Refusals, type RefusedQueue } from '@warren/kernel'
 import { FlowGate } from '@warren/resources'
 import { DeferredParts, moreSpecific, type PartFailure } from '../../../confirm-parts.ts'
+import type { SentAs } from './sent-copies.ts'
 
 /** No queue has this uid. It stands for the queues that the metadata may have once it has a quorum again. */
 export const UNROUTED = 0 as QueueUid
@@ -15,6 +16,7 @@ export interface WaitingMessage {
   readonly record: Buffer
   /** As in `FileEntry`. */
   readonly isChunk: boolean
+  readonly sentAs?: SentAs | undefined
   readonly sinceMs: number
   /** The memory that is charged for it. */
   readonly bytes: number

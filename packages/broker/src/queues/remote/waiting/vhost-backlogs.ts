@@ -246,9 +246,10 @@ export class VhostBacklogs {
     const wallOffsetMs = clock.wallMs() - clock.nowMs()
     return [...targets]
       .sort(([left], [right]) => left.serial - right.serial)
-      .map(([{ record, isChunk, sinceMs }, uids]) => ({
+      .map(([{ record, isChunk, sentAs, sinceMs }, uids]) => ({
         record,
         isChunk,
+        sentAs,
         wallMs: sinceMs + wallOffsetMs,
         targets: uids,
       }))
@@ -335,13 +336,20 @@ export class VhostBacklogs {
     return entries ?? []
   }
 
-  #load({ record, isChunk, wallMs }: FileEntry, targets: readonly QueueBacklog[]): void {
+  #load({ record, isChunk, sentAs, wallMs }: FileEntry, targets: readonly QueueBacklog[]): void {
     const { clock } = this.#host
     const backlogs = targets.filter(({ hasEnded }) => !hasEnded) // One may have been dropped during the write.
     if (backlogs.length === 0) return
     const sinceMs = clock.nowMs() - Math.max(0, clock.wallMs() - wallMs)
     // A view would keep the whole file in memory.
-    const content = { record: Buffer.from(record), isChunk, sinceMs, pendingReturn: undefined, deferred: undefined }
+    const content = {
+      record: Buffer.from(record),
+      isChunk,
+      sentAs,
+      sinceMs,
+      pendingReturn: undefined,
+      deferred: undefined,
+    }
     const message = this.#hold(content, backlogs.length)
     this.#loadedBytes += message.bytes
     for (const backlog of backlogs) {
@@ -361,11 +369,12 @@ export class VhostBacklogs {
     backlog.settleStored()
   }
 
-  #hold({ record, isChunk, sinceMs, pendingReturn, deferred }: NewMessage, targetCount: number): WaitingMessage {
+  #hold(content: NewMessage, targetCount: number): WaitingMessage {
+    const { record, isChunk, sentAs, sinceMs, pendingReturn, deferred } = content
     const bytes = record.length + MESSAGE_BYTES + targetCount * 2 * TARGET_BYTES
     this.#serial += 1
     this.#charge(bytes)
-    return { serial: this.#serial, record, isChunk, sinceMs, bytes, pendingReturn, deferred, targetCount }
+    return { serial: this.#serial, record, isChunk, sentAs, sinceMs, bytes, pendingReturn, deferred, targetCount }
   }
 
   #setContent(file: WaitingFile, content: Buffer | undefined): void {

@@ -3,11 +3,13 @@
  *
  *   header    u32 'WPUB' | u16 version 1 | u16 0 | u32 summary bytes | u32 crc32 of the summary | u32 crc32 of the entries
  *   summary   JSON: `FileSummary`
- *   entry ... u32 record bytes | u8 flags (bit 0: a stream's chunk) | u64 wall time | u32 count | count x u64 uid | record
+ *   entry ... u32 record bytes | u8 flags (bit 0: a stream's chunk, bit 1: sent) | u64 wall time | u32 count
+ *             | count x u64 uid | with bit 1: u32 incarnation, u64 number, u16 length, the peer's id | record
  */
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '@warren/codec'
-import type { QueueUid, VhostName } from '@warren/kernel'
+import type { NodeId, QueueUid, VhostName } from '@warren/kernel'
 import type { Crc32 } from '@warren/storage'
+import type { SentAs } from './sent-copies.ts'
 
 const MAGIC = 0x57505542
 const VERSION = 1
@@ -15,11 +17,15 @@ export const FILE_HEADER_BYTES = 20
 export const ENTRY_HEADER_BYTES = 17
 export const TARGET_BYTES = 8
 const FLAG_CHUNK = 1
+const FLAG_SENT = 2
+const SENT_HEADER_BYTES = 14
 
 export interface FileEntry {
   /** A message's head and content, or a batch of messages that were already converted for their stream. */
   readonly record: Buffer
   readonly isChunk: boolean
+  /** Defined if the node of the targets may already have the message. */
+  readonly sentAs?: SentAs | undefined
   /** When the message began to wait. */
   readonly wallMs: number
   readonly targets: readonly QueueUid[]
@@ -34,8 +40,8 @@ export interface FileSummary {
 export function encodeFile(vhost: VhostName, entries: readonly FileEntry[], crc32: Crc32): Buffer {
   const queues = new Map<QueueUid, [QueueUid, number, number, number]>()
   let entriesBytes = 0
-  for (const { record, wallMs, targets } of entries) {
-    entriesBytes += ENTRY_HEADER_BYTES + targets.length * TARGET_BYTES + record.length
+  for (const { record, sentAs, wallMs, targets } of entries) {
+    entriesBytes += ENTRY_HEADER_BYTES + targets.length * TARGET_BYTES + sentBytes(sentAs) + record.length
     for (const uid of targets) {
       const totals = queues.getOrInsertComputed(uid, () => [uid, 0, 0, wallMs])
       totals[1] += 1
@@ -48,9 +54,9 @@ export function encodeFile(vhost: VhostName, entries: readonly FileEntry[], crc3
   const file = Buffer.allocUnsafeSlow(entriesAt + entriesBytes)
   summary.copy(file, FILE_HEADER_BYTES)
   let at = entriesAt
-  for (const { record, isChunk, wallMs, targets } of entries) {
+  for (const { record, isChunk, sentAs, wallMs, targets } of entries) {
     writeU32(file, at, record.length)
-    file[at + 4] = isChunk ? FLAG_CHUNK : 0
+    file[at + 4] = (isChunk ? FLAG_CHUNK : 0) | (sentAs === undefined ? 0 : FLAG_SENT)
     writeU64(file, at + 5, Math.max(0, Math.round(wallMs)))
     writeU32(file, at + 13, targets.length)
     at += ENTRY_HEADER_BYTES
@@ -58,6 +64,8 @@ export function encodeFile(vhost: VhostName, entries: readonly FileEntry[], crc3
       writeU64(file, at, uid)
       at += TARGET_BYTES
     }
+    if (sentAs !== undefined) writeSent(file, at, sentAs)
+    at += sentBytes(sentAs)
     at += record.copy(file, at)
   }
 
@@ -95,10 +103,29 @@ export function decodeEntries(file: Buffer, crc32: Crc32): FileEntry[] | undefin
     const targetsAt: number = at + ENTRY_HEADER_BYTES
     const length = readU32(file, at + 13)
     const targets = Array.from({ length }, (_, i) => readU64(file, targetsAt + i * TARGET_BYTES) as QueueUid)
-    const recordAt = targetsAt + length * TARGET_BYTES
+    const flags = file.readUInt8(at + 4)
+    const sentAt = targetsAt + length * TARGET_BYTES
+    const sentAs = (flags & FLAG_SENT) === 0 ? undefined : readSent(file, sentAt)
+    const recordAt: number = sentAt + sentBytes(sentAs)
     const record = file.subarray(recordAt, recordAt + readU32(file, at))
-    entries.push({ record, isChunk: file[at + 4] === FLAG_CHUNK, wallMs: readU64(file, at + 5), targets })
+    entries.push({ record, isChunk: (flags & FLAG_CHUNK) !== 0, sentAs, wallMs: readU64(file, at + 5), targets })
     at = recordAt + record.length
   }
   return entries
+}
+
+function sentBytes(sentAs: SentAs | undefined): number {
+  return sentAs === undefined ? 0 : SENT_HEADER_BYTES + Buffer.byteLength(sentAs.peer)
+}
+
+function writeSent(file: Buffer, at: number, { peer, incarnation, number }: SentAs): void {
+  writeU32(file, at, incarnation)
+  writeU64(file, at + 4, number)
+  writeU16(file, at + 12, file.write(peer, at + SENT_HEADER_BYTES))
+}
+
+function readSent(file: Buffer, at: number): SentAs {
+  const peerAt = at + SENT_HEADER_BYTES
+  const peer = file.toString('utf8', peerAt, peerAt + readU16(file, at + 12)) as NodeId // `writeSent` has written it.
+  return { peer, incarnation: readU32(file, at), number: readU64(file, at + 4) }
 }

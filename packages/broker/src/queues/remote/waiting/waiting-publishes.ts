@@ -3,7 +3,7 @@
  * not notice a nack (`MessageRef.mayWait`, decision 0071). `VhostBacklogs` keeps them in memory and on disk.
  *
  * WAITING-1 A publish waits until its queue takes publishes again. No later publish of its channel to that queue
- * overtakes it: one without a confirm joins the backlog, and one with a confirm waits at `gateBefore`.
+ * overtakes it: one without a confirm joins the backlog, and one with a confirm or a commit waits at `gateBefore`.
  * WAITING-2 No publisher waits for an unavailable queue. Beyond the limit (`WaitingSpace`) its messages are dropped.
  * WAITING-3 The messages for a durable queue wait until it is deleted or purged, and outlast an orderly stop of this node.
  * Those for another queue are also dropped when its node is gone, or when the wait times out (WAIT-2).
@@ -26,13 +26,14 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { awaitsReturn, isBelowMinimum, type QueueRecord } from '@warren/model'
+import { awaitsReturn, hasCapability, isBelowMinimum, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate } from '@warren/resources'
 import { type DeferredParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import type { QueueOperations } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../../wait.ts'
 import { type QueueBacklog, UNROUTED, type WaitingMessage } from './queue-backlog.ts'
+import { type SentAs, SentCopies } from './sent-copies.ts'
 import { type BacklogHost, VhostBacklogs } from './vhost-backlogs.ts'
 import type { FileEntry } from './waiting-file.ts'
 import type { WaitingFolder } from './waiting-folder.ts'
@@ -68,6 +69,7 @@ interface Held {
 type BacklogWait = Wait<Held, NodeWaitEnd | 'queueDeleted' | 'purged'>
 
 interface WaitingPublishesOptions {
+  readonly incarnation: number
   readonly metadata: Pick<MetadataAccess, 'current' | 'hasExited' | 'barrier'>
   readonly account: Account
   readonly turn: Turn
@@ -89,6 +91,7 @@ interface WaitingPublishesOptions {
 
 export class WaitingPublishes {
   readonly space = new WaitingSpace()
+  readonly sentCopies: SentCopies
   /** When a waiting message was last passed to its queue. */
   sentAtMs = Number.NEGATIVE_INFINITY
   readonly #options: WaitingPublishesOptions
@@ -122,6 +125,7 @@ export class WaitingPublishes {
   constructor(options: WaitingPublishesOptions) {
     const { account, clock, log, refusals, waitingFolder: folder } = options
     this.#options = options
+    this.sentCopies = new SentCopies(options.incarnation)
     this.#host = { account, clock, log, refusals, folder, space: this.space, loaded: () => this.#checkNow() }
   }
 
@@ -164,10 +168,15 @@ export class WaitingPublishes {
     }))
   }
 
+  /** WAITING-3. With the limit 0, the publishes for a durable queue wait only like those for any other. */
+  outlastsNode(queue: QueueRecord | undefined): boolean {
+    return queue?.durable === true && this.space.bytesMax > 0
+  }
+
   /** For a queue that takes no publishes. A replicated one that is not down has already waited for a leader. */
   mayReturn(queue: QueueRecord): boolean {
     const { metadata } = this.#options
-    if (queue.durable) return true
+    if (this.outlastsNode(queue)) return true
     if (queue.state === 'down') return awaitsReturn(metadata.current, queue)
     return queue.mirrors.length === 0 && !metadata.hasExited(queue.leader)
   }
@@ -269,15 +278,19 @@ export class WaitingPublishes {
    * Takes over a publish in transit while the application stops. It is older than the backlogs. Returns false if none of
    * its queues is durable. A `Buffer` is a batch of a stream.
    */
-  keep(uids: readonly QueueUid[], message: MessageRef | Buffer): boolean {
+  keep(uids: readonly QueueUid[], message: MessageRef | Buffer, sentAs?: SentAs): boolean {
     const { metadata, clock, waitingFolder } = this.#options
-    const queues = uids.flatMap((uid) => metadata.current.queueByUid(uid) ?? []).filter(({ durable }) => durable)
+    const queues = uids
+      .flatMap((uid) => metadata.current.queueByUid(uid) ?? [])
+      .filter((queue) => this.outlastsNode(queue))
     const vhost = queues[0]?.vhost
     if (vhost === undefined || waitingFolder === undefined || !this.#isStopping) return false
 
     const isChunk = !(message instanceof MessageRef)
     const record = isChunk ? Buffer.from(message) : recordOf(message)
-    const entry = { record, isChunk, wallMs: clock.wallMs(), targets: queues.map(({ uid }) => uid) }
+    const isReported = hasCapability(metadata.current.featureFlags, 'replayAfterRestart')
+    const targets = queues.map(({ uid }) => uid)
+    const entry = { record, isChunk, sentAs: isReported ? sentAs : undefined, wallMs: clock.wallMs(), targets }
     this.#inFlight.getOrInsertComputed(vhost, () => []).push(entry)
     this.#partOf(vhost)
     return true
@@ -288,7 +301,7 @@ export class WaitingPublishes {
     for (const wait of this.#waits.values()) {
       const { part, backlog } = wait.held
       const isKept =
-        backlog.uid === UNROUTED || this.#options.metadata.current.queueByUid(backlog.uid)?.durable === true
+        backlog.uid === UNROUTED || this.outlastsNode(this.#options.metadata.current.queueByUid(backlog.uid))
       if (!isKept) this.#drop({ part, backlog }, 'maintenance', 'this node stops')
       wait.end('stopped')
     }
@@ -412,7 +425,7 @@ export class WaitingPublishes {
     const target = queue.state === 'down' ? undefined : handleOf(queue)
     backlog.isDraining = target !== undefined && this.#isAvailable(target, backlog)
     if (backlog.isDraining) return target?.shutGate === undefined && this.#sendOldest(wait, target)
-    wait.count(outageOfQueue(metadata.current, queue), this.#intervalMs)
+    wait.count(outageOfQueue(metadata.current, queue, this.outlastsNode(queue)), this.#intervalMs)
     backlog.openGates()
     return false
   }
@@ -433,17 +446,19 @@ export class WaitingPublishes {
     })
   }
 
-  /** Returns false if the message is still in a file, or the previous one has met an overload. */
+  /** Returns false if the message is still in a file or awaits a report (REPLAY-9), or the previous one has met an overload. */
   #sendOldest(wait: BacklogWait, target: Target | undefined): boolean {
     const { clock, publish } = this.#options
     const { part, backlog } = wait.held
     const { oldest, tracker } = backlog
     if (oldest === undefined || backlog.blockedBy?.isShut === true) return false
+    const fate = oldest.sentAs && target && this.sentCopies.fateOf(oldest.sentAs, target.record.leader)
+    if (fate === 'pending') return false
     part.shift(backlog)
     this.sentAtMs = clock.nowMs()
 
     if (oldest.isChunk) target?.publishChunk?.(oldest.record)
-    else {
+    else if (fate !== 'arrived') {
       const message = messageOf(oldest)
       message.waited(clock.nowMs() - oldest.sinceMs)
       message.mayWait = true

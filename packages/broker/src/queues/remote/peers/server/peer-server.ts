@@ -30,7 +30,7 @@
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
 import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Refusals, type Result } from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
-import type { GateWaiter } from '@warren/resources'
+import type { FlowGate, GateWaiter } from '@warren/resources'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../../queue-operations.ts'
 import type { CommitQueue } from '../../../leader/commit-queue.ts'
@@ -276,11 +276,11 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     else this.partFailed(sequence, { cause: 'leaderUnreachable' })
   }
 
-  /** Stops the peer's publishers if the log or a mirror has fallen behind. */
-  considerFlow(): void {
-    if (this.#hasStoppedPeer || this.#publisher.shutGate === undefined) return
+  /** Stops the peer's publishers if the log or a mirror has fallen behind, or until `gate` opens. */
+  considerFlow(gate: FlowGate | undefined = this.#publisher.shutGate): void {
+    if (this.#hasStoppedPeer || gate === undefined) return
     this.#hasStoppedPeer = true
-    this.#publisher.shutGate.wait(this)
+    gate.wait(this)
     this.#sendFlow(1)
   }
 

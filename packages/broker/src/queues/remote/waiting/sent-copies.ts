@@ -1,0 +1,31 @@
+/** REPLAY-9. Decides which of the copies that an earlier run has saved had already reached the node of their queues. */
+import type { NodeId } from '@warren/kernel'
+
+/** How an earlier run has sent a publish (`ReplaySender`). */
+export interface SentAs {
+  readonly peer: NodeId
+  readonly incarnation: number
+  readonly number: number
+}
+
+export class SentCopies {
+  readonly #ownIncarnation: number
+  /** The first number that each peer has not had, of the last earlier run that has reached it. */
+  readonly #reports = new Map<NodeId, { readonly incarnation: number; readonly next: number }>()
+
+  constructor(ownIncarnation: number) {
+    this.#ownIncarnation = ownIncarnation
+  }
+
+  reported(peer: NodeId, incarnation: number, next: number): void {
+    if (incarnation !== this.#ownIncarnation || !this.#reports.has(peer)) this.#reports.set(peer, { incarnation, next })
+  }
+
+  /** `pending`: the peer's session has yet to bring its report. Another leader may lack what the peer has had. */
+  fateOf({ peer, incarnation, number }: SentAs, leader: NodeId): 'arrived' | 'missing' | 'pending' {
+    if (leader !== peer) return 'missing'
+    const report = this.#reports.get(peer)
+    if (report === undefined) return 'pending'
+    return report.incarnation === incarnation && number < report.next ? 'arrived' : 'missing'
+  }
+}
