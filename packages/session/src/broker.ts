@@ -479,9 +479,7 @@ export class Broker {
   /** Closes the clients, and then the queues. The caller closes the message log. */
   stop(done: () => void): void {
     const stopQueues = (): void => this.#stopQueues(done)
-    // The cluster has continued without an isolated node, so no other node would take its messages.
-    const replicate = (): void =>
-      this.stopCause === 'maintenance' ? this.directory.awaitReplication(stopQueues) : stopQueues()
+    const replicate = (): void => this.directory.awaitReplication(stopQueues, this.stopCause === 'maintenance')
     this.stopClients(() => this.directory.pauseWaiting(replicate))
   }
 

@@ -88,7 +88,7 @@ export class HostedStream {
   toLeader(from: NodeId, address: StreamAddress, message: ToLeader, bytes: Buffer): void {
     this.#withLeader((service) => {
       if (service === undefined || this.#followsRefusal(from, message)) this.#refuse(from, address, message)
-      else if (message.kind === 'batch' && this.#isDown(from, message)) {
+      else if (message.kind === 'batch' && this.#isDown(from, message) && service.intake.isNew(from, message)) {
         // The publishers of a node that was down may have used these ids again.
         const { incarnation, sequence } = message
         this.#term?.refused.set(from, message) // The node may return, and continue with later batches.

@@ -157,6 +157,23 @@ test('a batch from before an absence takes no publishing ids after its node has 
   expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['na', '0:new'])
 })
 
+test('a batch that was stored before an absence is confirmed when it is resent (PRODUCER-4)', async () => {
+  const cluster = await open()
+  const period = { node: 'c', incarnation: cluster.queues.node('c').incarnation, returns: 0 }
+  await cluster.publish('c', 'x')
+  cluster.hold('a', 'c')
+  await cluster.publish('c', 'y')
+  cluster.queues.network.break('a', 'c')
+  await cluster.release('a', 'c')
+  await cluster.commit({ kind: 'nodeUnreachable', ...period })
+  await cluster.commit({ kind: 'nodeReturned', ...period })
+
+  cluster.queues.network.connect('a', 'c')
+  await cluster.seconds(1)
+
+  expect([cluster.tracker.state, await cluster.read('a')]).toEqual(['aa', '0:x 1:y'])
+})
+
 test('a batch that a removed node resends takes no publishing ids (PRODUCER-4)', async () => {
   const cluster = await open()
   const { network } = cluster.queues

@@ -10,6 +10,7 @@ import type {
   RaftSource,
   StoredParts,
 } from '@warren/server/lifecycle'
+import type { BrokerConfig } from '@warren/session'
 import type { MessageLog, StreamStore } from '@warren/storage'
 import type { ControlFabric } from '../network/control-fabric.ts'
 import type { World } from '../world/world.ts'
@@ -53,6 +54,8 @@ export interface HooksOf<Node> {
   readonly onMetadata?: (service: MetadataService) => void
   /** Called when the cluster no longer knows the starting node. Without this hook, that fails the run. */
   readonly onRefused?: () => void
+  /** Overrides single settings of each broker. */
+  readonly brokerConfig?: Partial<BrokerConfig>
   /** Replaces the simulator's broker options, whose limits and slices are small. */
   readonly brokerOptions?: () => Parameters<StoredParts['openBroker']>[0]
   /** Called when the start has ended, and the node accepts clients. */

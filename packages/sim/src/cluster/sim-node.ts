@@ -50,7 +50,7 @@ import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BY
 
 const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 /** With the smaller size, a node that was down often catches up from a snapshot. */
-const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
+export const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
 const RESTORE_REPORT = /restored from an older copy/
@@ -505,9 +505,10 @@ export class SimNode {
     onStreamStore(streams.store)
     onStop('clients', () => this.#ended())
     const idleMs = hooks.brokerOptions === undefined ? dormantAfterMs(random) : DEFAULT_BROKER_CONFIG.dormantAfterMs
+    const limits = { unsyncedBytesMax: UNSYNCED_BYTES_MAX, dormantAfterMs: idleMs }
     const broker = openBroker({
       extensions: [MqttService],
-      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: UNSYNCED_BYTES_MAX, dormantAfterMs: idleMs },
+      config: { ...DEFAULT_BROKER_CONFIG, ...limits, ...hooks.brokerConfig },
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
       watchEndings: hooks.onGone && ((...gone) => world.hasWorkloadEnded || hooks.onGone?.(this, messageLog, ...gone)),

@@ -10,10 +10,11 @@
  * entries.
  * PRODUCER-4 The leader refuses the batches of a node that was declared down or removed. They may have been delayed for
  * the length of a partition, and their publishers may have given the same ids to other messages since. A batch from
- * before an absence stays refused after its node has returned.
+ * before an absence stays refused after its node has returned. One that the log already has is still confirmed.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
  * PRODUCER-6 Messages that `mayWait` have batches of their own, which stay while the stream is unavailable, and block no
- * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk.
+ * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk. Every
+ * refusal of messages is temporary, so a refused batch stays too, and is sent again as a new one while this node runs.
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
@@ -24,7 +25,7 @@
 import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
 import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
-import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
+import { type Cause, fail, type MessageRef, ok, present } from '@warren/kernel'
 import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
@@ -106,6 +107,8 @@ export class StreamProducer {
   #dropCause: Cause | undefined = undefined
   #closeCause: Cause = 'maintenance'
   #isSealDue = false
+  /** PRODUCER-6. The leader has refused the unanswered batches, and refuses later ones until those are renewed. */
+  #isRefused = false
   /** Whether the entries of the open batch `mayWait`. */
   #mayWait = false
   /** As in `SentBatch`, for the open batch. */
@@ -127,7 +130,7 @@ export class StreamProducer {
   }
 
   get awaitsAnswers(): boolean {
-    return this.#state === 'accepting' && this.#unanswered.length + this.#openEntries > 0
+    return this.#state === 'accepting' && !this.#isRefused && this.#unanswered.length + this.#openEntries > 0
   }
 
   get #openEntries(): number {
@@ -265,6 +268,7 @@ export class StreamProducer {
 
   /** Sends the unanswered batches again, in order. The leader discards those that its log has. */
   connected(): void {
+    this.#isRefused = false
     this.sender.restart(this.#unanswered)
   }
 
@@ -281,12 +285,43 @@ export class StreamProducer {
 
   refused(sequence: number, text: string): void {
     const batch = this.#unanswered.find(({ message }) => message.sequence === sequence)
-    if (batch === undefined) return
+    if (batch === undefined || (batch.mayWait && this.#isRefused)) return
     const { vhost, name } = this.#link.record
-    if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
+    if (batch.done === undefined && !batch.mayWait)
+      this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
+    if (chunkEntries(batch.chunk) === 0) {
+      this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
+      return
+    }
+
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
-    if (chunkEntries(batch.chunk) > 0) this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text))
-    else this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
+    this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text), true)
+    this.#isRefused = this.#unanswered.some(({ mayWait }) => mayWait)
+    if (this.#isRefused && batch.message.returns < ownReturns(this.#node)) this.#renewRefused()
+  }
+
+  /** PRODUCER-6. The new sequences follow all that the leader has refused, so it takes none of them for a duplicate. */
+  #renewRefused(): void {
+    const { metadata, nodeId } = this.#node
+    if (metadata.current.member(nodeId)?.running !== true) return
+    this.#answerAll({ kind: 'leaderDown' }, 'leaderUnreachable', true) // The leader refuses the later writes too.
+    this.#isRefused = false
+    this.sender.answered(this.#unanswered)
+
+    const oldest = this.#sequence + 1
+    const returns = ownReturns(this.#node)
+    const renewed = new Map(this.#unanswered.map(({ message }, at) => [message.sequence, oldest + at]))
+    this.#unanswered = this.#unanswered.map((batch, at) => ({
+      ...batch,
+      message: { ...batch.message, sequence: oldest + at, oldest, returns },
+    }))
+    this.#sequence += renewed.size
+    this.#lastWithEntries = this.#sequence
+
+    const open: Parameters<PendingParts['add']>[] = []
+    this.#confirms.takeAll((sequence, tracker, seqNo) => open.push([present(renewed.get(sequence)), tracker, seqNo]))
+    for (const part of open) this.#confirms.add(...part)
+    for (const batch of this.#unanswered) this.sender.send(batch)
   }
 
   /** PRODUCER-2. Called periodically, and when the metadata or a lane has changed. */
@@ -298,6 +333,7 @@ export class StreamProducer {
     if (isConnected && !isBelowMinimum(record)) {
       this.#stalledSinceMs = undefined
       this.#state = 'accepting'
+      if (this.#isRefused) this.#renewRefused()
       return
     }
     this.#stalledSinceMs ??= nowMs
@@ -305,7 +341,6 @@ export class StreamProducer {
     this.#state = isHopeless ? 'refusing' : 'accepting'
     if (!isHopeless) return
 
-    if (this.#mayWait) this.seal()
     if (this.#unanswered.some(({ mayWait }) => !mayWait)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
@@ -458,6 +493,7 @@ export class StreamProducer {
   }
 
   #answerAll(error: QueueError, cause: Cause, keepsWaiting = false): void {
+    if (keepsWaiting && this.#mayWait) this.seal()
     this.#builder.reset()
     if (this.#shared !== undefined) this.#pool.unshare(this.#shared)
     this.#forgetOpenBatch()

@@ -142,7 +142,7 @@ export class ChunkIntake {
       return
     }
     const isAlone = chunkEntries(chunk) > 0 && isSubBatch(chunk, CHUNK_HEADER_BYTES)
-    if (this.#fence.admits(from, batch) && this.#isNew(from, batch)) {
+    if (this.#fence.admits(from, batch) && this.isNew(from, batch)) {
       const isFull = this.#entries + chunkEntries(chunk) > CHUNK_ENTRIES_MAX || this.#bytes + chunk.length > CHUNK_BYTES
       if (isFull || isAlone) this.seal()
       this.#addBatch(from, batch, chunk)
@@ -260,7 +260,8 @@ export class ChunkIntake {
     for (const committed of waiting) this.#leader.whenCommitted(committed)
   }
 
-  #isNew(from: NodeId, { incarnation, sequence }: Batch): boolean {
+  /** False for a batch that is resent. */
+  isNew(from: NodeId, { incarnation, sequence }: Batch): boolean {
     const last = this.#batches.get(from) ?? storedBatch(this.#leader.log.tracking.states.get(PRODUCER_PREFIX + from))
     return incarnation !== last.incarnation || sequence > last.sequence
   }

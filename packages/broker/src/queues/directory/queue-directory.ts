@@ -241,10 +241,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     awaitLanes({ turn: this.turn, timers: this.timers, links, resendBuffers }, nodes, done)
   }
 
-  /** Before an orderly stop: calls `done` when other nodes have the publishes of this node's clients, or after a deadline. */
-  awaitReplication(done: () => void): void {
+  /** Before a stop: calls `done` when other nodes have the publishes of this node's clients, or after a deadline. */
+  awaitReplication(done: () => void, isPlanned = true): void {
     const { resendBuffers, streams } = this.#parts
-    awaitReplication({ timers: this.timers, resendBuffers, streams }, this.localQueues(), done)
+    // Leaders still answer a node that was declared down, but not one that was removed or has lost a partition.
+    if (!isPlanned && this.#metadata.current.member(this.nodeId)?.running !== false) done()
+    else awaitReplication({ timers: this.timers, resendBuffers, streams }, isPlanned ? this.localQueues() : [], done)
   }
 
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */

@@ -63,9 +63,10 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     member: (id: NodeId) => members.get(id),
     mayBeDeclaredLater: (uid: number) => uid >= 100,
   }
+  const access = { current: metadata }
   const roles = new QueueRoles({
     nodeId: A,
-    metadata: { current: metadata },
+    metadata: access,
     leadership,
     log,
     turn: { sliceMessages: SLICE_MESSAGES },
@@ -139,7 +140,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     known.set(record.uid, record)
     return apply({ kind: 'queueChanged', queue: record, before })
   }
-  return { time, log, calls, members, leadership, roles, apply, change }
+  return { time, log, calls, access, members, leadership, roles, apply, change }
 }
 
 const OPENED = ['open 1 in 1', 'resend 1', 'changed']
@@ -286,7 +287,7 @@ describe('a change of a node', () => {
   })
 })
 
-describe('a restored snapshot', () => {
+describe('a restored snapshot of another lineage', () => {
   test.each([
     [
       'marks a replica as possibly out of sync',
@@ -303,7 +304,8 @@ describe('a restored snapshot', () => {
     ['starts the leases again', {}, EXPIRING, ['renew 1']],
     ['removes a lost queue, but not a future one', { unclaimed: [2, 100] }, {}, removed(2, true)],
   ])('%s', (_name, holdings, changes, expected) => {
-    const { roles, calls } = open(holdings, queue(changes))
+    const { roles, calls, access } = open(holdings, queue(changes))
+    access.current = { ...access.current, lineage: 2 }
     roles.reconcile()
     expect(calls).toEqual([...expected, 'changed', 'advanced'])
   })

@@ -97,9 +97,14 @@ export class QueueRoles {
   readonly #gainedLog: SummaryLog
   readonly #lostLog: SummaryLog
   readonly #outOfSyncLog: SummaryLog
+  /** The metadata that the next snapshot will replace. */
+  #followed: Pick<Metadata, 'lineage'>
+  /** A snapshot was of another lineage, whose leaders use the same epochs and indexes for other messages. */
+  #hasChangedLineage = false
 
   constructor(parts: QueueRolesDependencies) {
     this.#parts = parts
+    this.#followed = parts.metadata.current
     this.#sweeps = new QueueSweeps(parts)
     const backlogOf = (uid: QueueUid) => parts.local.find(uid) ?? parts.mirrors.replica(uid)
     this.#backlogs = new TransientBacklogs({ ...parts, backlogOf })
@@ -355,7 +360,8 @@ export class QueueRoles {
     if (local !== undefined) {
       this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
       this.#parts.local.release(local)
-      if (!isRestored) handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
+      if (!isRestored || !this.#hasChangedLineage)
+        handOn(local, record, resendBuffers, messageLog, publisher.time.wallMs)
       publisher.queueMoved(local.record, record)
       if (keepsReplica(record, nodeId)) this.#stepDown(local, record)
       else this.#closeLocal(local, 'leaderDown')
@@ -421,6 +427,8 @@ export class QueueRoles {
     const update = (record: QueueRecord): void =>
       isStarting ? mirrors.partedReplicas.consider(record) : this.#update(record, true)
 
+    this.#hasChangedLineage ||= this.#followed.lineage !== metadata.current.lineage
+    this.#followed = metadata.current
     this.#sweeps.cancelAll()
     if (metadata.current.queueCount > turn.sliceQueues) this.#reconcileInSlices(update, isStarting)
     else {
