@@ -32,6 +32,7 @@ KIND is one of these, or all (the default):
   backup     a backup under traffic, and its restore
   salvage    both sides of a partition continue, and one wins
   expiry     queues that expire without losing messages
+  retention  messages without a target, within and beyond the node's limit
   service    clients stay connected through a stall, random faults or a rate limit
   stalls     nodes stall for less and for more than the two timeouts
   standby    a standby site: outages, switchovers, promotions and the old site's return

@@ -15,6 +15,7 @@ import { MqttMergeRun } from './mqtt/mqtt-merge-run.ts'
 import { MqttRun } from './mqtt/mqtt-run.ts'
 import { FIRST_SLICED_SEED } from './process/sliced-commands.ts'
 import { RaftRun } from './raft/raft-run.ts'
+import { RetentionRun } from './retention/retention-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
 import { ServiceRun } from './service/service-run.ts'
 import { StallRun } from './stalls/stall-run.ts'
@@ -84,6 +85,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
     run: () => new MirrorRun(seed, { traceEvents, isQuorum: seed % 2 === 0, isRateLimited: true }).run(),
   }),
   expiry: (seed, traceEvents) => new ExpiryRun(seed, traceEvents),
+  retention: (seed, traceEvents) => new RetentionRun(seed, traceEvents),
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {
     const run = new CombinedRun(seed, traceEvents)

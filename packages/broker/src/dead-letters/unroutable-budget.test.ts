@@ -147,6 +147,20 @@ describe('the limit', () => {
     expect(dropped()).toBe(5)
   })
 
+  test("also holds on a mirror's node that retains the messages of other queues (UNROUTABLE-1)", async () => {
+    const options = { ...LIMITED, nodes: ['a', 'b', 'c'] }
+    const { cluster, publish, drain } = await open({ ...EXPIRING, 'x-queue-type': 'quorum' }, options)
+    const client = await cluster.open('b')
+    await client.channel(1)
+    await client.declareQueue(1, 'other', { durable: true, arguments: plainToTable(EXPIRING) })
+
+    await publish('abc')
+    await publish('x', 'other')
+
+    expect(await drain()).toBe('bc')
+    expect(await drain('amq.dropped.other')).toBe('x')
+  })
+
   test('is shared by all queues, and still applies after a restart', async () => {
     const { cluster, publish, declare, drain } = await open(EXPIRING, LIMITED)
     await declare('other', { ...MISSING, 'x-message-ttl': 8_000 })

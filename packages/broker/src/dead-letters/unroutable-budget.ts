@@ -3,14 +3,16 @@
  * it costs nothing per message and never blocks a source.
  *
  * UNROUTABLE-1 The limit covers this node's queues and replicas, so a failover changes no share. Each leader drops the
- * oldest messages of its own queues beyond their shares, and counts them.
+ * oldest messages of its own queues beyond their shares, and counts them. A mirror's node may hold other queues than
+ * the leader's, so it asks the leader for the share that its own limit leaves.
  * UNROUTABLE-2 The messages grow only while they leave most of the node's memory and spare disk space free. If other
  * data takes that space, they stop growing but stay.
  * UNROUTABLE-3 They take only a small part of a vhost's or user's storage limit, so that publishers keep the rest.
  * UNROUTABLE-4 A queue whose source has `retain-dropped` has the limits of that setting instead. If the source has no
  * dead-letter exchange, the queue cannot grow, so the end of that setting drops nothing.
  */
-import type { QueueUid } from '@warren/kernel'
+import { answerPeers, askPeer, jsonPayload, NO_PAYLOAD, type RequestType } from '@warren/cluster'
+import { type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStream, type Metadata, type MetadataEvent, type QueueRecord, retainedFrom, roleOf } from '@warren/model'
 import type { LimitTable, StoredTotals } from '@warren/resources'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
@@ -22,9 +24,22 @@ const RESOURCE_PART = 1 / 4
 /** Of a storage limit, which is for all nodes together. */
 const STORAGE_LIMIT_PART = 1 / 16
 const WARNING_INTERVAL_MS = 60_000
+/** Keeps a request small. The other queues follow in the next ticks. */
+const REQUESTED_SHARES_MAX = 1_000
+
+/** UNROUTABLE-1. Retention needs `warren_0.8.0`, so every leader knows the request. */
+const SHARES_REQUEST: RequestType<readonly (readonly [uid: QueueUid, shareBytes: number])[], undefined> = {
+  name: 'unroutable.shares',
+  question: jsonPayload(
+    (shares) => Array.isArray(shares) && shares.every((share) => Array.isArray(share) && share.every(Number.isFinite)),
+  ),
+  answer: NO_PAYLOAD,
+  timeoutMs: 1_000,
+}
 
 interface BudgetDependencies
   extends Pick<PublishingDependencies, 'account' | 'clock' | 'log' | 'metadata' | 'refusals' | 'unroutableBytesMax'> {
+  readonly nodeId: NodeId
   readonly limits: Pick<LimitTable, 'of'>
   readonly stored: Pick<StoredTotals, 'bytesOf'>
   /** The free disk space above the limit of the disk alarm. */
@@ -62,6 +77,14 @@ export class UnroutableBudget {
 
   constructor(dependencies: BudgetDependencies) {
     this.#dependencies = dependencies
+    answerPeers(dependencies.metadata, SHARES_REQUEST, (shares, respond) => {
+      const retained = new Map(this.#retained().map(({ uid, record }) => [uid, record]))
+      for (const [uid, shareBytes] of shares) {
+        const record = retained.get(uid)
+        if (record !== undefined) this.#dropOldest(record, shareBytes)
+      }
+      respond(ok(undefined))
+    })
   }
 
   /** O(queues). */
@@ -105,6 +128,20 @@ export class UnroutableBudget {
     for (const { uid, record } of queues) {
       const shareBytes = shares.get(uid) ?? 0
       if (stored.bytesOf(uid) > shareBytes) this.#dropOldest(record, shareBytes)
+    }
+    this.#askLeaders(queues)
+  }
+
+  /** UNROUTABLE-1. Only the configured limit counts, because one node's scarce resources must drop nothing elsewhere. */
+  #askLeaders(queues: readonly Retained[]): void {
+    const { metadata, nodeId } = this.#dependencies
+    const shares = unroutableShares(queues, unroutableLimit(this.#dependencies))
+    const excessive = queues.filter(
+      ({ uid, bytes, record }) => bytes > (shares.get(uid) ?? 0) && record.mirrors.includes(nodeId),
+    )
+    for (const [leader, led] of Map.groupBy(excessive, ({ record }) => record.leader)) {
+      const asked = led.slice(0, REQUESTED_SHARES_MAX).map(({ uid }) => [uid, shares.get(uid) ?? 0] as const)
+      askPeer(metadata, leader, SHARES_REQUEST, asked, () => {}) // The next tick repeats a request that has failed.
     }
   }
 

@@ -1,4 +1,4 @@
-/** The AMQP clients of an `ExpiryRun`. */
+/** The AMQP clients of an `ExpiryRun` and a `RetentionRun`. */
 import { type Method, plainToTable } from '@warren/codec'
 import { AmqpClient, type Content } from '../clients/amqp-client.ts'
 import type { SimBroker } from '../cluster/sim-broker.ts'
@@ -42,9 +42,13 @@ export class MandatoryPublisher {
     })
   }
 
+  get isReady(): boolean {
+    return this.#isReady && !this.#client.isPaused
+  }
+
   /** Publishes one message to each queue, unless the client has to wait. Quorum queues get it at `dueMs`. */
   publish(queues: readonly string[], dueMs?: number): void {
-    if (!this.#isReady || this.#client.isPaused) return
+    if (!this.isReady) return
     const delay = dueMs === undefined ? {} : { headers: plainToTable({ 'x-opt-delivery-time': dueMs }) }
     for (const routingKey of queues) {
       this.#sequence += 1

@@ -48,6 +48,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'if (eraOf(index) > 0) throw new RangeError()\n  return',
     ],
   }),
+  ...onlyIn('retention', 'packages/broker/src/dead-letters/unroutable-budget.ts', {
+    'ignores-the-limit': ['if (leader === undefined) return', 'return', 'SIM-RETAIN-2'],
+    'drops-within-the-limit': ['const shareBytes = shares.get(uid) ?? 0', 'const shareBytes = 0', 'SIM-RETAIN-1'],
+  }),
   ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
     'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
   }),
