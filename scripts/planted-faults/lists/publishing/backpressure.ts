@@ -61,7 +61,7 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
     'responses-have-no-limit': ['this.#fullAtBytes ||= bytes', 'this.#fullAtBytes = bytes', 'READ-4'],
   }),
   ...faultsIn(AREA, `${LISTENERS}/socket-transport.ts`, `${LISTENERS}/held-input.test.ts`, {
-    'failure-drops-slow-input': ['this.hasKeptInput && !this.#isClosedByNode', 'false', 'READ-3'],
+    'failure-drops-slow-input': ['!this.hasKeptInput || this.#isClosedByNode', 'true', 'READ-3'],
   }),
   ...faultsIn(AREA, `${NODE}/direct-replies.ts`, REPLIES_TEST, {
     'small-reply-overtakes': ['isLarge || this.#large.hasWaiting(node, name)', 'isLarge', 'REPLY-1'],

@@ -14,7 +14,7 @@ export const WAIT_RULE_FAULTS: readonly PlantedFault[] = [
     'counts-a-closed-connection': ['this.client.leaveLimits()', '', 'FINISH-4'],
   }),
   ...inFile('broker/src/wait.ts', {
-    'drops-a-message-with-its-node': ["if (queue.durable) return 'absent'", '', 'WAITING-3'],
+    'drops-a-message-with-its-node': ["if (outlastsNode) return 'absent'", '', 'WAITING-3'],
   }),
   ...inFile('broker/src/queues/leader/takeover/suspended-consumers.ts', {
     'waits-for-a-client-that-has-left': ['else departed.push(next)', '', 'SUSPENDED-4'],

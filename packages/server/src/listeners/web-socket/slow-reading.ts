@@ -3,10 +3,17 @@
  * and the client's close is answered only after the protocol has received the messages before it.
  */
 import type { Socket } from 'node:net'
-import type { SocketTransport } from '../socket-transport.ts'
+
+/** The part of `SocketTransport` that keeps slowly read input. */
+interface KeepingTransport {
+  readonly hasKeptInput: boolean
+  keepsInput(chunk: Buffer, bytes: number): boolean
+  afterKeptInput(done: () => void): void
+  allowSlowReading(socket: Socket, deliver: (chunk: Buffer, bytes: number) => void, prepare: () => void): void
+}
 
 /** `ws` listens to the socket itself, so the socket's events are intercepted, from the first slow read on. */
-export function allowSlowWebSocketReading(transport: SocketTransport, socket: Socket): void {
+export function allowSlowWebSocketReading(transport: KeepingTransport, socket: Socket): void {
   const emit = socket.emit.bind(socket)
   const intercept = (event: string | symbol, ...values: unknown[]): boolean => {
     const [chunk] = values

@@ -158,7 +158,8 @@ export class RecoveryScan {
         const offset = isNeeded ? messageEnd : at
         const stretch = { file: fileName, offset, bytes: end - offset }
         if (offset < end) this.unreadable.push(stretch)
-        if (targets.length > 0 && !isVerified) this.unverified.push({ file: fileName, offset: at, bytes: messageEnd - at })
+        if (targets.length > 0 && !isVerified)
+          this.unverified.push({ file: fileName, offset: at, bytes: messageEnd - at })
 
         for (const target of targets.filter((each) => !likely.includes(each))) {
           const doubtful = { target, location, stretch: isNeeded ? undefined : stretch, end: messageEnd }

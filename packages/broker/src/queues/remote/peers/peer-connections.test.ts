@@ -50,7 +50,7 @@ function connected() {
   const options = {
     lanes: { isUp: (peer) => peer === B, send: (_, batch) => records.push(...recordsOf(batch)) > 0 },
     buffers: new BufferPool(),
-    metadata: { current: {}, isStalled: () => false },
+    metadata: { current: { featureFlags: new Set() }, isStalled: () => false },
     lineage: () => state.lineage,
     served: { queueForPeer() {}, epochState: () => 'deleted', isSealed: () => false },
     publisher: { peerTargets: new AdmittedTargets(), forget() {}, publishTo: () => ({ count: 0 }) },

@@ -85,7 +85,7 @@ export class ReplayReceiver implements TurnMember {
   #gate = new FlowGate()
   /** The ticks since the last sync, while notes have waited for one. */
   #unsyncedTicks = 0
-  /** REPLAY-9. */
+  /** This session has had the record of REPLAY-9. */
   #hasReportedProgress = false
 
   constructor(options: ReceiverOptions) {
