@@ -1,6 +1,6 @@
 /** Makes one attempt to open a stream to a node: connection, gRPC stream and handshake. The caller retries. */
 import { randomBytes } from 'node:crypto'
-import { connect as connectTcp, type LookupFunction, type Socket } from 'node:net'
+import type { LookupFunction, Socket } from 'node:net'
 import type { DuplicateRefusal, PeerAddress, PeerIdentity } from '@warren/cluster'
 import type { NodeId } from '@warren/kernel'
 import type { Cookie } from '../auth/cookie.ts'
@@ -15,6 +15,7 @@ import type { DialQueue } from './dial-queue.ts'
 import { DialSecurity, type Transport } from './dial-security.ts'
 import type { HostLookups } from './host-lookups.ts'
 import { connectSession } from './http2-connect.ts'
+import { connectTcp } from './tcp-connect.ts'
 
 export type DialError =
   | HandshakeError
@@ -87,7 +88,7 @@ export interface DialOptions {
   readonly timeoutMs: number
   readonly lookups?: HostLookups
   /** Applies to peers only; see `keepaliveOf`. */
-  readonly keepaliveMs?: number
+  readonly keepaliveMs?: () => number | undefined
   /** As in `ControlListener`. */
   readonly isSupervised?: (peer: NodeId) => boolean
   /** A larger message from the other side ends the stream. */
@@ -118,8 +119,8 @@ const KEEPALIVE_MS = 1000
 const CTL_KEEPALIVE_MS = 60_000
 
 /** An unresponsive end is detected within twice the returned time. */
-export function keepaliveOf(purpose: Purpose, peersMs = KEEPALIVE_MS): number {
-  return purpose === 'ctl' ? CTL_KEEPALIVE_MS : peersMs
+export function keepaliveOf(purpose: Purpose, peersMs: DialOptions['keepaliveMs']): number {
+  return purpose === 'ctl' ? CTL_KEEPALIVE_MS : (peersMs?.() ?? KEEPALIVE_MS)
 }
 
 export function dial(options: DialOptions): Dialing {
@@ -253,20 +254,21 @@ interface Connecting {
 /** Opens one connection with one stream. Its security depends on the address that TCP has connected to. */
 function connect(options: DialOptions, { security, lookup, onStream, onUnconnected }: Connecting): Dialing {
   const { address, path, purpose, messageBytesMax, expectedId } = options
-  const keepaliveMs = keepaliveOf(purpose, options.keepaliveMs)
+  const keepaliveMs = (): number => keepaliveOf(purpose, options.keepaliveMs)
   if (options.openCall !== undefined) {
     const secure = (tcp: Socket): Socket => security.secure(tcp)
-    const call = options.openCall({ address, path, messageBytesMax, keepaliveMs, secure })
+    const call = options.openCall({ address, path, messageBytesMax, keepaliveMs: keepaliveMs(), secure })
     onStream(call)
     return { cancel: () => call.abort(status.CANCELLED, 'given up') }
   }
 
   let lane: LaneStream | undefined
-  const socket = connectTcp({ host: address.host, port: address.clusterPort, lookup, noDelay: true })
-  socket.on('error', (error) => {
-    if (lane === undefined) onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) })
-  })
+  const target = { host: address.host, port: address.clusterPort }
+  const socket = connectTcp({ ...target, lookup, lastAddress: options.lookups?.lastAddressOf(target) }, (error) =>
+    onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) }),
+  )
   socket.once('connect', () => {
+    options.lookups?.connected(target, socket.remoteAddress)
     const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
     const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
     const session = connectSession(security.secure(socket), keepaliveMs, isSupervised)

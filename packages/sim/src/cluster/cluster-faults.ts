@@ -20,7 +20,7 @@ const CATCH_UP_MS = 8
 const SUSPICION_GAP_MS_MAX = 2_500
 /** Enough for a heartbeat to break each control lane, and for two refused connections. */
 const SUSPICION_MS_MAX = 900
-/** Half of `net_ticktime`. A node that was declared down behind a firewall serves until its lease ends. */
+/** Half of `failover_timeout`. A node that was declared down behind a firewall serves until its lease ends. */
 const LEASE_MS = 500
 const SUSPICION_WAIT_MS = 100
 const SUSPICION_POLL_MS = 10
@@ -39,6 +39,8 @@ export class ClusterFaults {
   /** Counts the calls of `heal`. A fault that was scheduled before the last one does not occur. */
   #round = 0
   healedAtMs = Number.NEGATIVE_INFINITY
+  /** Whether the workload has chosen the mode `none`, and has not cut a link itself. */
+  isFaultless = false
   #isActive = false
   crashes = 0
   stops = 0
@@ -73,6 +75,7 @@ export class ClusterFaults {
 
   begin(mode: FaultMode): void {
     this.upgrade.schedule()
+    this.isFaultless = mode === 'none' && !this.#network.hasFaults
     if (mode === 'none') return
     this.#isActive = true
     if (mode === 'all-faults') this.degraded.begin(this.#nodes())

@@ -13,11 +13,12 @@
  * before an absence stays refused after its node has returned. One that the log already has is still confirmed.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
  * PRODUCER-6 Messages that `mayWait` have batches of their own, which stay while the stream is unavailable, and block no
- * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk. Every
- * refusal of messages is temporary, so a refused batch stays too, and is sent again as a new one while this node runs.
+ * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk.
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
+ * PRODUCER-9 The batches that `mayWait` have no publishing ids, so they outlast every refusal. They are sent
+ * again at each check, with their own sequences, until the leader can store them and counts this node as running.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -25,7 +26,7 @@
 import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDone } from '@warren/broker'
 import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
-import { type Cause, fail, type MessageRef, ok, present } from '@warren/kernel'
+import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
@@ -99,6 +100,11 @@ export class StreamProducer {
   #lastWithEntries = 0
   /** The confirms up to this batch have been answered. */
   #answered = 0
+  /** PRODUCER-9. The leader has refused unanswered batches, which have yet to be sent again. */
+  #hasRefused = false
+  #refusalText = ''
+  /** PRODUCER-9. This node knows of all refusals below this sequence, which no batch has. */
+  #resentAt = 0
   /** When a tick first found the stream without a leader or a majority. */
   #stalledSinceMs: number | undefined = undefined
   /** `refusing`: writes fail until the stream has a leader and a majority again (PRODUCER-2). */
@@ -107,8 +113,6 @@ export class StreamProducer {
   #dropCause: Cause | undefined = undefined
   #closeCause: Cause = 'maintenance'
   #isSealDue = false
-  /** PRODUCER-6. The leader has refused the unanswered batches, and refuses later ones until those are renewed. */
-  #isRefused = false
   /** Whether the entries of the open batch `mayWait`. */
   #mayWait = false
   /** As in `SentBatch`, for the open batch. */
@@ -130,7 +134,7 @@ export class StreamProducer {
   }
 
   get awaitsAnswers(): boolean {
-    return this.#state === 'accepting' && !this.#isRefused && this.#unanswered.length + this.#openEntries > 0
+    return this.#state === 'accepting' && !this.#hasRefused && this.#unanswered.length + this.#openEntries > 0
   }
 
   get #openEntries(): number {
@@ -268,7 +272,6 @@ export class StreamProducer {
 
   /** Sends the unanswered batches again, in order. The leader discards those that its log has. */
   connected(): void {
-    this.#isRefused = false
     this.sender.restart(this.#unanswered)
   }
 
@@ -285,42 +288,33 @@ export class StreamProducer {
 
   refused(sequence: number, text: string): void {
     const batch = this.#unanswered.find(({ message }) => message.sequence === sequence)
-    if (batch === undefined || (batch.mayWait && this.#isRefused)) return
+    if (batch === undefined || (batch.mayWait && this.#hasRefused)) return
     const { vhost, name } = this.#link.record
     if (batch.done === undefined && !batch.mayWait)
       this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
-    if (chunkEntries(batch.chunk) === 0) {
-      this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), { kind: 'unavailable', text })
-      return
-    }
-
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
-    this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text), true)
-    this.#isRefused = this.#unanswered.some(({ mayWait }) => mayWait)
-    if (this.#isRefused && batch.message.returns < ownReturns(this.#node)) this.#renewRefused()
+    const error = { kind: 'unavailable', text } as const
+    if (chunkEntries(batch.chunk) === 0)
+      this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), error)
+    else this.#failAllButWaiting(text)
   }
 
-  /** PRODUCER-6. The new sequences follow all that the leader has refused, so it takes none of them for a duplicate. */
-  #renewRefused(): void {
-    const { metadata, nodeId } = this.#node
-    if (metadata.current.member(nodeId)?.running !== true) return
-    this.#answerAll({ kind: 'leaderDown' }, 'leaderUnreachable', true) // The leader refuses the later writes too.
-    this.#isRefused = false
+  #failAllButWaiting(text: string): void {
+    if (this.#mayWait) this.seal()
+    this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text), true)
+    this.#hasRefused = this.#unanswered.some(({ mayWait }) => mayWait)
+    this.#refusalText = text
+  }
+
+  #resendRefused(): void {
+    this.#failAllButWaiting(this.#refusalText) // The leader refuses every batch that was sealed since the first refusal.
+    this.#hasRefused = false
+    this.#sequence += 1
+    this.#resentAt = this.#sequence
+
+    const current = { oldest: this.#resentAt, returns: ownReturns(this.#node) }
     this.sender.answered(this.#unanswered)
-
-    const oldest = this.#sequence + 1
-    const returns = ownReturns(this.#node)
-    const renewed = new Map(this.#unanswered.map(({ message }, at) => [message.sequence, oldest + at]))
-    this.#unanswered = this.#unanswered.map((batch, at) => ({
-      ...batch,
-      message: { ...batch.message, sequence: oldest + at, oldest, returns },
-    }))
-    this.#sequence += renewed.size
-    this.#lastWithEntries = this.#sequence
-
-    const open: Parameters<PendingParts['add']>[] = []
-    this.#confirms.takeAll((sequence, tracker, seqNo) => open.push([present(renewed.get(sequence)), tracker, seqNo]))
-    for (const part of open) this.#confirms.add(...part)
+    this.#unanswered = this.#unanswered.map((batch) => ({ ...batch, message: { ...batch.message, ...current } }))
     for (const batch of this.#unanswered) this.sender.send(batch)
   }
 
@@ -328,12 +322,12 @@ export class StreamProducer {
   check(nowMs: number): void {
     const { record, isConnected } = this.#link
     if (this.#state === 'closed') return
+    if (this.#hasRefused) this.#resendRefused()
     this.sender.check()
     this.#expireClaims(nowMs)
     if (isConnected && !isBelowMinimum(record)) {
       this.#stalledSinceMs = undefined
       this.#state = 'accepting'
-      if (this.#isRefused) this.#renewRefused()
       return
     }
     this.#stalledSinceMs ??= nowMs
@@ -341,6 +335,7 @@ export class StreamProducer {
     this.#state = isHopeless ? 'refusing' : 'accepting'
     if (!isHopeless) return
 
+    if (this.#mayWait) this.seal()
     if (this.#unanswered.some(({ mayWait }) => !mayWait)) {
       const fields = { vhost: record.vhost, stream: record.name }
       this.#node.log.warn('stream has no leader or no majority: rejecting pending publishes', fields)
@@ -447,7 +442,7 @@ export class StreamProducer {
     this.#sequence += 1
     const { incarnation } = this.#node
     const publisher = ids === '' ? '' : this.#publisher
-    const oldest = this.#unanswered[0]?.message.sequence ?? this.#sequence
+    const oldest = Math.max(this.#unanswered[0]?.message.sequence ?? this.#sequence, this.#resentAt)
     const returns = ownReturns(this.#node)
     const claim = this.#claims.get(publisher)
     const message: Batch = {
@@ -493,7 +488,6 @@ export class StreamProducer {
   }
 
   #answerAll(error: QueueError, cause: Cause, keepsWaiting = false): void {
-    if (keepsWaiting && this.#mayWait) this.seal()
     this.#builder.reset()
     if (this.#shared !== undefined) this.#pool.unshare(this.#shared)
     this.#forgetOpenBatch()
