@@ -286,8 +286,8 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
     name: 'stream/drops-the-publishes-of-an-unreachable-node',
     rules: ['PRODUCER-9'],
     file: `${BROKER}/access/stream-producer.ts`,
-    original: 'else if (text === SENDER_IS_DOWN) this.#failAllButWaiting()',
-    faulty: '',
+    original: 'else this.#failAllButWaiting(text)',
+    faulty: 'else this.#answerAll(error, causeOfRefusal(text))',
     test: `${BROKER}/stream-access.test.ts`,
   },
   {
