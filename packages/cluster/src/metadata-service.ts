@@ -64,6 +64,7 @@ import { PartitionMonitor } from './partition/partition-monitor.ts'
 import { type PartitionEvent, PartitionNotifier } from './partition/partition-notifier.ts'
 import { PeerWatch } from './peers/peer-watch.ts'
 import { PromotionCount } from './peers/promotion-count.ts'
+import { proposeThrough } from './proposal-filters.ts'
 import type { PromotionRequest, PromotionResult } from './protocol/promotion-messages.ts'
 import { ReplicaRebuilder } from './replicas/replica-rebuilder.ts'
 import type { MetadataServiceOptions } from './service-options.ts'
@@ -129,7 +130,7 @@ export class MetadataService implements MetadataAccess {
       promotions: this.#promotions,
       ownVitals: () => this.#vitals.current(),
       isDiskFull: (node) => this.#vitals.isDiskFull(node),
-      startOwnLineage: (lineage, apart) => this.#startOwnLineage(lineage, { forgotten: [], apart }),
+      startOwnLineage: (lineage, others) => this.#startOwnLineage(lineage, { forgotten: [], ...others }),
       promoteSite: (lineage, unreachable) => this.#promote(lineage, unreachable),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
@@ -166,11 +167,8 @@ export class MetadataService implements MetadataAccess {
       startUp: () => this.#startUp,
       refusing: () => this.#replica.failPending(CUT_OFF_TEXT),
     })
-    this.#partition = new PartitionMonitor(
-      this.#host,
-      options.partitionHandling ?? { kind: 'auto' },
-      this.#partitionNotifier,
-    )
+    const { partitionHandling = { kind: 'auto' } } = options
+    this.#partition = new PartitionMonitor(this.#host, partitionHandling, this.#partitionNotifier)
   }
 
   #createWatch(log: Log): PeerWatch {
@@ -183,6 +181,7 @@ export class MetadataService implements MetadataAccess {
       formerHeartbeatMs: this.#options.formerHeartbeatMs,
       startsLineages: () => this.#startUp === undefined && self.role === 'disc' && this.#partition.startsOwnLineages,
       tickMs: this.#settings.tickMs,
+      isCurrent: (nowMs) => this.isCurrent(nowMs),
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
       onVitals: (vitals) => {
@@ -211,6 +210,7 @@ export class MetadataService implements MetadataAccess {
       log: log.scope('raft'),
       settings: this.#settings,
       leases: this.#watch.settings,
+      mayBeLeftBehind: () => this.#partition.pair.mayBeLeftBehind,
       lineage: lineage ?? FOUNDING_LINEAGE,
       isSameLineage: (node) => this.#watch.isReachable(node),
       fullDisk: () => fullDisk(this.#host),
@@ -326,16 +326,10 @@ export class MetadataService implements MetadataAccess {
   }
 
   propose(command: Command, done: ProposeDone): void {
-    if (this.#isCutOff) this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
-    else this.#filter(0, command, done)
-  }
-
-  #filter(at: number, command: Command, done: ProposeDone, countMax?: number): void {
-    const filter = this.#options.proposalFilters?.[at]
-    const propose = (next: Command, then: ProposeDone, max = next === command ? countMax : undefined): void =>
-      this.#filter(at + 1, next, then, max)
-    if (filter === undefined) this.#replica.propose(command, done, countMax)
-    else filter(command, done, { metadata: this.current, propose })
+    const { timers, proposalFilters = [], isStarting } = this.#options
+    const guarded = isStarting?.() === true ? done : this.#partition.pair.guardRevocation(command, done)
+    if (this.#isCutOff) timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
+    else proposeThrough(proposalFilters, this.#replica, command, guarded)
   }
 
   /** See `appendLogMarker`. */
@@ -496,6 +490,11 @@ export class MetadataService implements MetadataAccess {
     else this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text: 'the application is not running' })))
   }
 
+  /** For force_boot on a paused node of a pair. Returns false if only a forced start can continue. */
+  continueAlone(): boolean {
+    return this.#state === 'started' && this.#partition.pair.takeover.declareOtherOff()
+  }
+
   status(): ClusterStatus {
     return clusterStatus(this.#host, this.#replica, this.#partition, this.#health)
   }
@@ -576,7 +575,7 @@ export class MetadataService implements MetadataAccess {
     this.#duties.tick()
     if (this.#state !== 'started') return
     this.#startUp?.tick()
-    this.#isolation.tick(nowMs, this.#replica.node.configuration.voters as readonly NodeId[], this.isCurrent(nowMs))
+    this.#isolation.tick(nowMs, this.#partition.pair.deciders(), this.isCurrent(nowMs))
     this.#partition.tick(nowMs, this.#standing.isAnnounced)
     if (this.#standing.isStarted) this.#membershipCheck.tick(nowMs)
     if (this.#standing.isStarted && this.isStandby) this.#standby.tick(nowMs)

@@ -33,6 +33,7 @@ function started(options = {}) {
   const lanes = {
     send: vi.fn(),
     setPeers: vi.fn(),
+    watchExits: vi.fn(),
     ask: vi.fn((_peer, _question, done) => time.soon(() => done(fail({ kind: 'timeout' })))),
   }
   const service = new MetadataService({

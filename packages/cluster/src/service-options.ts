@@ -60,6 +60,8 @@ export interface MetadataServiceOptions {
   readonly checkStandbyStart?: CheckStart
   /** Enforce this node's configuration, in this order. */
   readonly proposalFilters?: readonly ProposalFilter[]
+  /** True while the start imports its definitions, which must not fail for a ram node that is absent (PAIR-7). */
+  readonly isStarting?: () => boolean
   /** Default: the node reports no health, and is never demoted. */
   readonly diskActivity?: DiskActivity
   /** Supplies the application's part of each heartbeat. */

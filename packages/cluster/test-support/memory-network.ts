@@ -39,8 +39,13 @@ export class MemoryNetwork {
   /** The process is gone: its sockets are closed at once. */
   close(lanes: MemoryLanes): void {
     if (this.#lanes.get(lanes.port) === lanes) this.#lanes.delete(lanes.port)
+    lanes.announceEnd()
     lanes.closed()
     for (const other of this.#lanes.values()) other.peerClosed(lanes.identity.id)
+  }
+
+  all(): Iterable<MemoryLanes> {
+    return this.#lanes.values()
   }
 
   at(address: PeerAddress): MemoryLanes | undefined {
@@ -85,6 +90,7 @@ export class MemoryLanes implements ControlLanes {
   readonly #network: MemoryNetwork
   readonly #peers = new Map<NodeId, Peer>()
   readonly #open = new Set<NodeId>()
+  #watched: readonly NodeId[] = []
   #isClosed = false
 
   constructor(network: MemoryNetwork, identity: PeerIdentity, port: number) {
@@ -142,6 +148,21 @@ export class MemoryLanes implements ControlLanes {
         finish(response.ok ? ok({ from, payload: response.value }) : fail({ kind: 'refused', text: response.error }))
       })
     })
+  }
+
+  watchExits(peers: readonly NodeId[]): void {
+    this.#watched = peers
+  }
+
+  /** Ends the idle connections of the nodes that watch this one. Neither a cut nor a firewall lets that through. */
+  announceEnd(): void {
+    const { id, incarnation } = this.identity
+    for (const other of this.#network.all()) {
+      const isWatching =
+        other.#watched.includes(id) && other.#open.has(id) && !this.#network.refuses(other.identity.id, id)
+      if (isWatching && this.#network.passes(id, other.identity.id))
+        other.listener?.onExitWatch?.(id, incarnation, 'ended')
+    }
   }
 
   closed(): void {

@@ -201,6 +201,7 @@ export class ScriptedNode {
         timers: time,
         random: { below: (count) => count - 1 },
         lanes: {
+          watchExits: vi.fn(),
           ask: (peer, question, done) =>
             this.#record('id' in peer ? String(peer.id) : peer.host, question, done, (payload, from) => ({
               payload,

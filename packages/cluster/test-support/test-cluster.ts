@@ -29,6 +29,7 @@ import {
   type PartitionHandling,
   type Peer,
   type ProposeOutcome,
+  type RaftStore,
   type StartRefusal,
   type Superseded,
   type Unavailable,
@@ -232,7 +233,7 @@ export class TestNode {
     const isRam = this.role === 'ram'
     const options: MetadataServiceOptions = {
       self: this.self,
-      store: isRam ? new MemoryRaftStore(time) : this.disk,
+      store: isRam ? new MemoryRaftStore(time) : this.#diskOf(() => service),
       recovery: isRam ? BLANK_RECOVERY : this.disk.recover(),
       contacts: this.contacts,
       lanes: this.lanes ?? network.open(this.self, this.port),
@@ -248,7 +249,7 @@ export class TestNode {
       ...(this.lineage === undefined ? {} : { lineage: this.lineage }),
       vitals: () => ({ connections: this.connections, alarms: this.alarms, vhostAlarms: this.vhostAlarms }),
     }
-    const service = new MetadataService({ ...options, ...this.overrides })
+    const service: MetadataService = new MetadataService({ ...options, ...this.overrides })
     service.onEvents((events) => this.events.push(...events.map(({ kind }) => kind)))
     service.onMembers((members) => {
       this.contacts = members
@@ -262,6 +263,19 @@ export class TestNode {
       if (reason === 'down' && this.#cluster.restarts) time.after(1, () => this.startOver())
     })
     return service
+  }
+
+  /** A crashed service keeps running, and must not write to the disk of its successor. */
+  #diskOf(service: () => MetadataService): RaftStore {
+    const { disk } = this
+    const isAlive = (): boolean => !this.#cluster.dead.includes(service())
+    return {
+      get isBlocked() {
+        return disk.isBlocked
+      },
+      persist: (...write) => void (isAlive() && disk.persist(...write)),
+      compact: (...write) => void (isAlive() && disk.compact(...write)),
+    }
   }
 
   /** As the server does. */

@@ -29,16 +29,7 @@ import type {
   Unbind,
 } from './schema/command.ts'
 import { roleOf } from './schema/names.ts'
-import {
-  DETACHED_COPY,
-  LIMITS_NAME,
-  REPLACED_MEMBER,
-  SHOVEL_ID,
-  SHOVEL_PROGRESS,
-  UNREACHABLE_MEMBER,
-  USER_LIMITS,
-  VHOST_LIMITS,
-} from './schema/parameters.ts'
+import { LIMITS_NAME, NODE_RECORDS, USER_LIMITS, VHOST_LIMITS } from './schema/parameters.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
 import { withChangedPassword } from './users/old-password.ts'
 
@@ -207,12 +198,9 @@ function setPolicy(state: MetadataState, command: SetPolicy | SetOperatorPolicy)
 
 function setParameter(state: MetadataState, command: SetParameter): Growth {
   const { component, vhost, name } = command
-  // Nodes record the first two themselves, and an operator needs the limits to restrain a tenant.
-  const isRecordedByNode = [SHOVEL_ID, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(
-    component,
-  )
+  // An operator needs the limits to restrain a tenant.
   const isLimit = component === USER_LIMITS || (component === VHOST_LIMITS && name === LIMITS_NAME)
-  if (isRecordedByNode || isLimit) return undefined
+  if (NODE_RECORDS.has(component) || isLimit) return undefined
 
   const bytes = replacementBytes(parameterBytes, state.parameters.get(parameterKey(command)), command)
   return growth(vhost, bytes, `set parameter '${name}'`)

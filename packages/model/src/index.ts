@@ -55,6 +55,7 @@ export {
   forkIndex,
   type History,
   type HistoryPoint,
+  hasOnlyFallenBehind,
   historyPointOf,
   isIdOfIndex,
   type LineageStart,
@@ -64,6 +65,17 @@ export { termStartsAfter } from './history/term-starts.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'
+export {
+  arbiterOf,
+  arbiterRecord,
+  arbiterSetBy,
+  discMembers,
+  dueArbiter,
+  pairArbiter,
+  tieBreakerRecord,
+  unreachedRamNodes,
+  unreachedRecord,
+} from './pair-roles.ts'
 export * from './patterns/pattern.ts'
 export {
   isForQueueType,

@@ -13,6 +13,7 @@ import { decideMergeQueue } from './apply/queue.ts'
 import { followsOldRule } from './formats/old-rules.ts'
 import { historyPointOf, includes } from './history/lineage.ts'
 import { isInUse, waitsFor } from './merge/used-queues.ts'
+import { isLeaderRecord } from './pair-roles.ts'
 import type {
   ChangeQueue,
   Command,
@@ -244,7 +245,8 @@ export function currentDefinition(state: MetadataState, command: Command): Comma
       return policy.origin === undefined ? command : { ...command, origin: policy.origin }
     }
     case 'setParameter':
-      return command.component !== UNREACHABLE_MEMBER && exists(state, command) ? command : undefined
+      if (command.component === UNREACHABLE_MEMBER || isLeaderRecord(command)) return undefined
+      return exists(state, command) ? command : undefined
     case 'addMember': // A node that joined that side asks the winning side itself.
     case 'removeMember': // A node that has returned since is a member.
       return undefined

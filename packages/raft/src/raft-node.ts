@@ -153,6 +153,12 @@ export class RaftNode {
     return this.#state.log.termAt(index)
   }
 
+  /** All entries after `index`, which must be in the log or at its base. */
+  entriesAfter(index: number): readonly Entry[] {
+    const { log } = this.#state
+    return index < log.lastIndex ? log.slice(index + 1, log.lastIndex, Number.POSITIVE_INFINITY) : []
+  }
+
   /** The entries after `index` that begin a term. `index` must be in the log, or at its base. O(log n) for each term. */
   firstEntriesAfter(index: number): readonly Entry[] {
     const { log } = this.#state

@@ -216,6 +216,9 @@ function routeStream(
     case 'ask':
       controlLanes.acceptAsk(stream, peer)
       return
+    case 'watch':
+      controlLanes.exitWatches.accept(stream)
+      return
     case 'data':
       dataLanes.accept(stream, peer, id)
       return

@@ -1,7 +1,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'
 import type { Peer } from '@warren/cluster'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { batchOf, openNode, type TestNode, until } from '../test-support/endpoints.ts'
 import { executeControl } from './client/index.ts'
 
@@ -34,6 +34,42 @@ test('a killed peer is noticed by its refused connection, on both lanes', async 
   process.kill('SIGKILL')
   await until(() => here.control.events.at(-1) === `disconnected ${there.id} refused`, 'refused')
   expect(here.data.events).toEqual([`up ${there.id}`, `down ${there.id}`])
+})
+
+async function watch(here: TestNode, { id }: Peer): Promise<string[]> {
+  const states: string[] = []
+  here.control.onExitWatch = (_peer, _incarnation, state) => states.push(state)
+  here.endpoint.control.watchExits([id])
+  await until(() => states.includes('open'), 'the idle connection')
+  return states
+}
+
+test('EXIT-1: the kernel of a killed peer ends the idle connection', async () => {
+  const { here, there, process } = await pair({ detectsSilence: false })
+  const states = await watch(here, there)
+  process.kill('SIGKILL')
+  await until(() => states.includes('ended'), 'the exit')
+})
+
+test('EXIT-1: a frozen peer gives no evidence of an exit, and neither does the renewal of its connection', async () => {
+  const { here, there, process } = await pair()
+  const states = await watch(here, there)
+  process.kill('SIGSTOP')
+  await until(() => here.control.events.includes(`disconnected ${there.id} closed`), 'the control lane breaks')
+  process.kill('SIGCONT')
+  await until(() => states.length > 1, 'the next idle connection')
+  expect(states).not.toContain('ended')
+})
+
+test('EXIT-1: a peer announces the stop of its application', async () => {
+  node = await openNode('parent')
+  const other = await openNode('other')
+  onTestFinished(() => other.endpoint.close())
+  node.endpoint.control.setPeers([other.peer])
+  await until(() => node?.control.events.includes(`connected ${other.peer.id}`) === true, 'the control lane')
+  const states = await watch(node, other.peer)
+  other.endpoint.control.listener = undefined
+  await until(() => states.includes('ended'), 'the stop')
 })
 
 test('a frozen peer loses its lanes, and gets new ones when it goes on', async () => {

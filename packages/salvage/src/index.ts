@@ -16,6 +16,7 @@ export { type Declaration, declareAgain } from './history/lost-declaration.ts'
 export {
   isSameQueue,
   type LostSites,
+  noteUnforkedHistory,
   type PartedMirror,
   promotionRole,
   type QueueIdentity,

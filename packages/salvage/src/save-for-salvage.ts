@@ -38,6 +38,7 @@ import {
   isSameQueue,
   type LostHistory,
   type LostQueue,
+  promotesAnyMirror,
   promotionRole,
   protectingLimits,
   readLostHistory,
@@ -173,6 +174,7 @@ async function planQueues(
     const lost = known.get(uid)
     const sameUid = metadata.queueByUid(uid)
     if (lost?.isOutdated === true && role === undefined) continue
+    if (history.hasNotForked === true && !(sameUid !== undefined && promotesAnyMirror(sameUid))) continue // PLAN-9
     const isOtherQueue =
       lost?.sharedEpoch === 0 || (lost !== undefined && sameUid !== undefined && !isSameQueue(lost, sameUid))
     const found = isOtherQueue ? undefined : sameUid

@@ -179,6 +179,7 @@ export class CommitGate implements ControlLanes {
   /** While set, heartbeats have this incarnation, so that the leader does not notice a restart. */
   formerIncarnation: Incarnation | undefined = undefined
   readonly setPeers: ControlLanes['setPeers']
+  readonly watchExits: ControlLanes['watchExits']
   readonly ask: ControlLanes['ask']
   readonly #lanes: ControlLanes
   /** The messages that were passed on without their commit index. Raft tolerates their repetition. */
@@ -188,6 +189,7 @@ export class CommitGate implements ControlLanes {
   constructor(lanes: ControlLanes) {
     this.#lanes = lanes
     this.setPeers = lanes.setPeers.bind(lanes)
+    this.watchExits = lanes.watchExits.bind(lanes)
     this.ask = lanes.ask.bind(lanes)
   }
 

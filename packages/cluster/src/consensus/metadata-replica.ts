@@ -68,6 +68,8 @@ interface MetadataReplicaOptions {
   readonly log: Log
   readonly settings: ClusterSettings
   readonly leases: LeaseLengths
+  /** See `VisibilityOptions`. */
+  readonly mayBeLeftBehind: () => boolean
   /** The lineage that a blank node follows. */
   readonly lineage: Lineage
   readonly isSameLineage: (node: NodeId) => boolean
@@ -258,7 +260,8 @@ export class MetadataReplica {
     const { forgotten } = how
     // A forced start keeps its uncommitted entries, which replicas may have seen.
     const isForced = how.takesOver === true || how.promotesSite === true
-    const lastKept = isForced || this.#isInEveryMajority() ? this.node.lastIndex : this.node.commitIndex
+    const keepsAll = isForced || how.isExclusive === true || this.#isInEveryMajority()
+    const lastKept = keepsAll ? this.node.lastIndex : this.node.commitIndex
     const { voters, learners } = this.node.configurationAt(lastKept)
     const others = [...voters, ...learners].filter((id) => id !== self.id && !forgotten.includes(id as NodeId))
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
@@ -311,6 +314,7 @@ export class MetadataReplica {
 
   step(message: Message): void {
     this.node.step(this.#receivedEntries.copyEntries(message))
+    this.visibility.stepped(message.from)
     this.#driver.hurry()
   }
 

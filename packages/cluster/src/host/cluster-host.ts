@@ -1,9 +1,10 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
-import { DEFAULT_SITE, type MemberRecord, missingRequiredFlags, type NodeIncarnation } from '@warren/model'
+import { DEFAULT_SITE, type MemberRecord, missingRequiredFlags, type StartLineage } from '@warren/model'
 import { logHistoryOf } from '../consensus/log-history.ts'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
+import type { Visibility } from '../consensus/visibility/visibility.ts'
 import type { ControlLanes, PeerVitals } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import type { PeerWatch } from '../peers/peer-watch.ts'
@@ -16,7 +17,7 @@ const FIRST_HEARTBEAT_MS = 2000
 
 interface HostParts {
   readonly self: LocalMember
-  readonly lanes: Pick<ControlLanes, 'ask'>
+  readonly lanes: Pick<ControlLanes, 'ask' | 'watchExits'>
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -29,7 +30,7 @@ interface HostParts {
   /** Whether the node is reachable, and its Raft log has used up its spare space. */
   isDiskFull(node: NodeId): boolean
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
-  startOwnLineage(lineage: Lineage, apart: readonly NodeIncarnation[]): void
+  startOwnLineage(lineage: Lineage, others: Pick<StartLineage, 'apart' | 'isExclusive'>): void
   /** Like `startOwnLineage`, and makes this node's site the primary site. Unsafe unless `SitePromotion` has decided it. */
   promoteSite(lineage: Lineage, unreachable: readonly NodeId[]): void
   /** Whether this incarnation of the node has announced a planned stop. */
@@ -78,6 +79,12 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     historyOf: (node: NodeId) => (node === self.id ? logHistoryOf(replica.node, replica) : watch.historyOf(node)),
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
+    leases: replica.visibility as Pick<Visibility, 'haveLeasesEnded' | 'release'>,
+    /** The entries that are not applied yet, committed or not. Undefined while a snapshot is being restored. */
+    unappliedEntries: () =>
+      replica.node.termAt(replica.appliedIndex) === undefined
+        ? undefined
+        : replica.node.entriesAfter(replica.appliedIndex),
     /** On the leader: the last index that the node has reported as applied, or 0. */
     appliedBy: (node: NodeId): number => replica.visibility.appliedBy(node),
     ...standbyView({ replica, watch, ...parts }),
@@ -160,8 +167,13 @@ function majorityView({ replica, watch, self, ...parts }: HostParts) {
   }
 }
 
-function peerView({ detector, settings }: PeerWatch) {
-  return { detector, mayPeerStartLineage: () => settings.mayPeerStartLineage }
+function peerView({ detector, exits, settings }: PeerWatch) {
+  return {
+    detector,
+    exits,
+    leaseMs: () => settings.inheritedLeaseMs,
+    mayPeerStartLineage: () => settings.mayPeerStartLineage,
+  }
 }
 
 /** The facts that standby members add to the view. */

@@ -187,6 +187,11 @@ export interface ControlListener {
   onConnected(peer: NodeId): void
   /** Also called for each failed reconnection attempt. */
   onDisconnected(peer: NodeId, reason: DisconnectReason): void
+  /**
+   * `open`: the idle connection to a watched peer has opened. `ended`: the peer's kernel has closed it in an orderly way,
+   * or the peer has announced the stop of its application. A reset or a timeout is not reported (EXIT-1).
+   */
+  onExitWatch?(peer: NodeId, incarnation: number, state: 'open' | 'ended'): void
   /** Handles a request from a node that need not be a member. `answer` may be called later, at most once. */
   onAsk(from: PeerIdentity, name: string, payload: Uint8Array, answer: (response: ControlResponse) => void): void
   /** If true, the control and data lanes stay open although the peer answers no keepalive (SUPERVISED-1). */
@@ -199,6 +204,8 @@ export interface ControlLanes {
   send(peer: NodeId, message: ControlMessage): void
   /** Sets the peers of the control and data lanes, excluding this node. Peers that are not listed are disconnected. */
   setPeers(peers: readonly Peer[]): void
+  /** Sets the peers to which an idle connection is kept, for `onExitWatch`. They must have the capability `safePairs`. */
+  watchExits(peers: readonly NodeId[]): void
   /** Sends one request to an address over a connection of its own, for example to join a cluster. */
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void
 }

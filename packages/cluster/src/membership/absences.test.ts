@@ -78,7 +78,7 @@ test('without the feature flag an unreachable node cannot return', () => {
 
 /** Node `b` has continued alone, because it no longer receives from `a`. Node `a` has not noticed yet. */
 function withLeftBehindNode() {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const [a, b] = cluster.running('a', 'b') as readonly [TestNode, TestNode]
   const { lineage, commitIndex, voters } = a.service.status()
   cluster.network.cut(a.id, b.id)

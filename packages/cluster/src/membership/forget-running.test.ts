@@ -43,7 +43,7 @@ test('a node can be removed as soon as it has stopped', () => {
 })
 
 test('a node that runs on the other side of a healed partition is not removed', () => {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const [a, b] = cluster.running('a', 'b') as Trio
   cut(cluster, a, b)
   cluster.until(() => a.service.current.member(b.id)?.running === false && b.service.isLeader, 'both sides continue')

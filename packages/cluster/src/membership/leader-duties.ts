@@ -99,7 +99,9 @@ export class LeaderDuties {
     const { node, self, metadata } = this.#host
     if (node.role !== 'leader') return
     // A node that starts lineages cannot wait: SPLIT-1 needs the members that the entry of a new lineage takes down.
-    if (mayLackFlagAfterOutage(this.#host) && !this.#startsLineages()) return
+    // In a pair, that entry also lets the ram nodes return without a restart, which an earlier nodeDown would prevent.
+    const mustWait = mayLackFlagAfterOutage(this.#host) || metadata.lineage !== this.#host.lineage
+    if (mustWait && !this.#startsLineages()) return
     for (const member of metadata.members()) {
       if (member.id === self.id || this.#proposed.has(member.id)) continue
       const state = memberState(member)

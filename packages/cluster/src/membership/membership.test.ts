@@ -362,7 +362,7 @@ test('a node that was taken out before it could announce itself is told', () => 
 })
 
 test('who has joined one side of a partition is not taken for thrown out by the other', () => {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const [a, b] = cluster.running('a', 'b')
   if (a === undefined || b === undefined) throw new Error('two nodes')
   cluster.network.isolate(b.id)

@@ -4,7 +4,7 @@ import { TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 
 /** Two disc nodes, as by default: each goes on by itself when it cannot hear the other. */
 function twoNodes(): { readonly cluster: TestCluster; readonly a: TestNode; readonly b: TestNode } {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   cluster.restarts = true
   const [a, b] = cluster.running('a', 'b') as readonly [TestNode, TestNode]
   return { cluster, a, b }
@@ -175,7 +175,10 @@ test('a split by a firewall that refuses connections is recorded when the losing
 })
 
 test('sides that cannot store parameters merge without that record (SPLIT-2)', () => {
-  const cluster = new TestCluster({ featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'parameters') })
+  const cluster = new TestCluster({
+    handling: { kind: 'autoheal' },
+    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== 'parameters'),
+  })
   const nodes = cluster.running('a', 'b')
   cluster.network.isolate(nodes[0].id)
   merge(cluster, nodes)

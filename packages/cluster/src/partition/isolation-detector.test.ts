@@ -40,7 +40,7 @@ test('a broken link between two nodes isolates neither', () => {
 })
 
 test.each([0, 1].flatMap((at) => ['stop', 'crash', 'cut'].map((fault) => ({ at, fault }))))(
-  'one of two nodes is not isolated, because no majority exists without it ($fault of node $at)',
+  'of two nodes, only one that has lost the tie-breaker is isolated ($fault of node $at)',
   ({ at, fault }) => {
     const cluster = new TestCluster()
     const nodes = cluster.running('a', 'b')
@@ -53,7 +53,7 @@ test.each([0, 1].flatMap((at) => ['stop', 'crash', 'cut'].map((fault) => ({ at, 
     else if (fault === 'crash') lost.crash()
     else cluster.network.isolate(lost.id)
     cluster.run(10_000)
-    expect(isIsolated).toBe(false)
+    expect(isIsolated).toBe(fault === 'cut' && at === 0)
   },
 )
 

@@ -2,7 +2,8 @@
  * Notices that this node is cut off before the others can declare it down, so that it can give up what must not have two
  * holders. The others wait for four missed heartbeats, which is at least three heartbeat intervals after the cut; this
  * waits for two. An ended lease alone is not enough, because every node loses its lease during an election.
- * The unreachable voters must form a majority by themselves, so one of two nodes is never isolated.
+ * The unreachable nodes must be able to continue by themselves: a majority of the voters, or in a pair the tie-breaker,
+ * or the other voter with the witness.
  */
 
 import type { NodeId } from '@warren/kernel'
@@ -31,10 +32,10 @@ export class IsolationDetector {
     return subscribe(this.#listeners, listener)
   }
 
-  tick(nowMs: number, voters: readonly NodeId[], hasLease: boolean): void {
+  tick(nowMs: number, deciders: readonly NodeId[], hasLease: boolean): void {
     const detector = this.#detector
-    const others = voters.filter((node) => node !== this.#self)
-    const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > voters.length
+    const others = deciders.filter((node) => node !== this.#self)
+    const isMajority = (nodes: readonly NodeId[]): boolean => nodes.length * 2 > deciders.length
     // A node whose process has ended has to restart before it votes, so the full failure detection time applies.
     const late = others.filter(
       (node) =>

@@ -8,7 +8,7 @@ type Pair = readonly [TestNode, TestNode]
 
 /** Both go on alone; b has clients, so that it wins. */
 function parted(featureFlags = FEATURE_FLAG_NAMES): { readonly cluster: TestCluster; readonly nodes: Pair } {
-  const cluster = new TestCluster({ featureFlags })
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' }, featureFlags })
   const nodes = cluster.running('a', 'b') as Pair
   cluster.restarts = true
   const [a, b] = nodes
@@ -82,7 +82,7 @@ test('a cluster that has older members goes on as before', () => {
 })
 
 test('what cannot be read is passed over, and what cannot be proposed is for later', () => {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const nodes = cluster.running('a', 'b') as Pair
   const [a] = nodes
   expect(a.commit(addVhost('v')).ok).toBe(true)

@@ -3,6 +3,7 @@
  * a new lineage, or keep serving without metadata changes.
  */
 import type { NodeName } from '@warren/kernel'
+import { discMembers, hasCapability, type Metadata } from '@warren/model'
 
 export type PartitionHandling =
   | { readonly kind: 'auto' | 'pauseMinority' | 'ignore' | 'autoheal' }
@@ -19,17 +20,32 @@ export type PartitionHandling =
 /** The smallest number of disc nodes whose majority survives the loss of one. */
 const DISC_NODES_FOR_MAJORITY = 3
 
-/** Resolves `auto`. With fewer than three disc nodes any loss ends the majority, so availability comes first. */
-export function effectiveHandling(
-  handling: PartitionHandling,
-  discNodes: number,
-): Exclude<PartitionHandling, { kind: 'auto' }> | { readonly kind: 'pauseMinority' | 'autoheal' } {
-  if (handling.kind !== 'auto') return handling as Exclude<PartitionHandling, { kind: 'auto' }>
-  return { kind: discNodes >= DISC_NODES_FOR_MAJORITY ? 'pauseMinority' : 'autoheal' }
+/** The facts on which the meaning of `auto` depends. */
+export interface ClusterShape {
+  readonly discNodes: number
+  /** The capability `safePairs`. */
+  readonly hasSafePairs: boolean
 }
 
-/** Whether a disc node without a majority continues in a new lineage. */
-export function startsLineages(handling: PartitionHandling, discNodes: number): boolean {
-  const effective = effectiveHandling(handling, discNodes)
+/** `pair` stands for the rules in pair/pair-rules.ts. */
+export type EffectiveHandling = PartitionHandling | { readonly kind: 'pair' }
+
+export function shapeOf(metadata: Metadata): ClusterShape {
+  return { discNodes: discMembers(metadata).length, hasSafePairs: hasCapability(metadata.featureFlags, 'safePairs') }
+}
+
+/** Resolves `auto`. With fewer than three disc nodes any loss ends the majority, so a majority cannot decide. */
+export function effectiveHandling(
+  handling: PartitionHandling,
+  { discNodes, hasSafePairs }: ClusterShape,
+): EffectiveHandling {
+  if (handling.kind !== 'auto') return handling
+  if (discNodes >= DISC_NODES_FOR_MAJORITY) return { kind: 'pauseMinority' }
+  return { kind: hasSafePairs ? 'pair' : 'autoheal' }
+}
+
+/** Whether a disc node without a majority continues in a new lineage, although another side may do so too. */
+export function startsLineages(handling: PartitionHandling, shape: ClusterShape): boolean {
+  const effective = effectiveHandling(handling, shape)
   return effective.kind === 'autoheal' || (effective.kind === 'pauseIfAllDown' && effective.recover === 'autoheal')
 }

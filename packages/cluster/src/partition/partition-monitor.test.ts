@@ -89,12 +89,12 @@ test.each([
 })
 
 test.each([
-  ['auto', { role: 'ram' }],
+  ['autoheal', { role: 'ram' }],
   ['autoheal', { running: false }],
 ])('with %s, a new lineage does not expect a member with %j on another side', (handling, c) => {
   const { node } = monitored(handling, ISOLATED, { members: { c } })
 
-  expect(node.host.startOwnLineage).toHaveBeenCalledWith(expect.any(Number), [{ node: 'b', incarnation: 1 }])
+  expect(node.host.startOwnLineage).toHaveBeenCalledWith(expect.any(Number), { apart: [{ node: 'b', incarnation: 1 }] })
 })
 
 test('no lineage is started while a standby member votes (VOTES-2)', () => {

@@ -7,7 +7,8 @@ import { drawLineage, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
-import { type PartitionHandling, startsLineages } from './partition-handling.ts'
+import { PairMonitor } from './pair/pair-monitor.ts'
+import { type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -27,9 +28,12 @@ export interface PartitionEvents extends PartitionMergeEvents {
 
 /** How long a node is without a quorum before it refuses changes. Starting a new lineage takes less. */
 const REFUSE_MS = 2000
+/** How long after the end of the leases a node of a pair waits for its side to continue, before it pauses. */
+const DECISION_MS = 3000
 
 export class PartitionMonitor {
   readonly promotion: SitePromotion
+  readonly pair: PairMonitor
   readonly #host: ClusterHost
   readonly #handling: PartitionHandling
   readonly #events: PartitionEvents
@@ -50,8 +54,9 @@ export class PartitionMonitor {
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
     this.#lineageCheck = new LineageCheck(host)
-    this.#quorumAdvice = new QuorumLossAdvice(host)
     const isCutOff = () => this.#policy.isCutOff
+    this.pair = new PairMonitor(host, handling, isCutOff)
+    this.#quorumAdvice = new QuorumLossAdvice(host, () => this.pair.applies)
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
     this.promotion = new SitePromotion(host, () => this.#election.position())
   }
@@ -60,8 +65,9 @@ export class PartitionMonitor {
     return this.#policy.isPaused || this.#host.promotions.isOutranked
   }
 
+  /** Whether the node has no quorum, and has paused or serves without one. */
   get isCutOff(): boolean {
-    return this.#policy.isCutOff
+    return this.#policy.isCutOff && !this.#policy.isWaiting
   }
 
   get servesAlone(): boolean {
@@ -75,9 +81,7 @@ export class PartitionMonitor {
 
   /** Whether this node's own setting allows that. */
   get startsOwnLineages(): boolean {
-    let discNodes = 0
-    for (const { role } of this.#host.metadata.members()) if (role === 'disc') discNodes += 1
-    return startsLineages(this.#handling, discNodes)
+    return startsLineages(this.#handling, shapeOf(this.#host.metadata))
   }
 
   get suspectsSplit(): boolean {
@@ -121,6 +125,7 @@ export class PartitionMonitor {
     this.#partitionMerge.tick(nowMs, isRunning)
     this.#quorumAdvice.tick(nowMs, () => this.#election.position())
     this.promotion.tick(nowMs)
+    this.pair.tick()
     if (isRunning) this.applyPolicy(nowMs)
   }
 
@@ -131,6 +136,7 @@ export class PartitionMonitor {
     if (action === 'pause') this.#events.paused()
     else if (action === 'resume') this.#events.resumed()
     else if (action === 'startOwnLineage') this.#election.tick(nowMs)
+    this.pair.takeover.tick(nowMs)
   }
 
   #noteCutOff(nowMs: number): void {
@@ -157,7 +163,7 @@ export class PartitionMonitor {
     if (host.standbyVoters().length > 0) return
     const lineage = drawLineage(host.random, host.metadata.lineages)
     host.log.warn('partition detected: continuing without the other side', { from: host.lineage, to: lineage })
-    host.startOwnLineage(lineage, this.#apart())
+    host.startOwnLineage(lineage, { apart: this.#apart() })
   }
 
   /** The unreachable disc members that are not known to have exited. They may continue in another lineage. */
@@ -174,24 +180,20 @@ export class PartitionMonitor {
 
   #view(): PartitionView {
     const { self, node, metadata } = this.#host
-    const members = new Set<NodeName>()
-    let discNodes = 0
-    for (const { name, role } of metadata.members()) {
-      members.add(name)
-      if (role === 'disc') discNodes += 1
-    }
+    const members = new Set(Array.from(metadata.members(), ({ name }) => name))
     const { voters } = node.configuration
     const votersReachable = voters.filter((id) => id === self.id || this.#host.canReach(id as NodeId)).length
     return {
       isOutranked: this.#host.promotions.isOutranked,
       isDisc: self.role === 'disc',
-      discNodes,
+      ...shapeOf(metadata),
       voters: voters.length,
       votersReachable,
       hasLeader: this.#isLed() || this.#host.isVoterStalled(),
       members,
       reachable: this.#reachable(),
       reachesOtherLineage: this.#partitionMerge.membersOfOtherLineages().length > 0,
+      pair: () => ({ stance: this.pair.takeover.stance(), waitMs: this.#host.leaseMs() + DECISION_MS }),
     }
   }
 

@@ -3,13 +3,13 @@
  * the action. It does not apply to a starting node, which must wait because it cannot know which nodes continued.
  */
 import type { NodeName } from '@warren/kernel'
-import { effectiveHandling, type PartitionHandling, startsLineages } from './partition-handling.ts'
+import type { Stance } from './pair/pair-rules.ts'
+import { type ClusterShape, effectiveHandling, type PartitionHandling, startsLineages } from './partition-handling.ts'
 
-export interface PartitionView {
+export interface PartitionView extends ClusterShape {
   /** Whether the node knows of a lineage with more promotions. */
   readonly isOutranked: boolean
   readonly isDisc: boolean
-  readonly discNodes: number
   readonly voters: number
   /** The reachable voters of this lineage, including this node. */
   readonly votersReachable: number
@@ -20,6 +20,8 @@ export interface PartitionView {
   readonly reachable: ReadonlySet<NodeName>
   /** Whether members of another lineage are reachable. Joining them is preferred to continuing alone. */
   readonly reachesOtherLineage: boolean
+  /** With the rules of a pair: what this node does while it is cut off, and how long it may wait for a decision. */
+  readonly pair: () => { readonly stance: Stance; readonly waitMs: number }
 }
 
 type PartitionAction = 'pause' | 'resume' | 'startOwnLineage'
@@ -36,6 +38,7 @@ export class PartitionPolicy {
   #minoritySinceMs: number | undefined = undefined
   #leaderlessSinceMs: number | undefined = undefined
   #unlistedSinceMs: number | undefined = undefined
+  #waitingSinceMs: number | undefined = undefined
   #isCutOff = false
   #isPaused = false
 
@@ -52,20 +55,29 @@ export class PartitionPolicy {
     return this.#isPaused
   }
 
+  /** Whether the node is cut off, and keeps its clients without serving them until its side is known to continue. */
+  get isWaiting(): boolean {
+    return this.#waitingSinceMs !== undefined
+  }
+
   step(view: PartitionView, nowMs: number): PartitionAction | undefined {
     this.#observe(view, nowMs)
-    const handling = effectiveHandling(this.#handling, view.discNodes)
+    const handling = effectiveHandling(this.#handling, view)
+    const pair = handling.kind === 'pair' && this.#isCutOff ? view.pair() : undefined
+    this.#waitingSinceMs = pair?.stance === 'wait' ? (this.#waitingSinceMs ?? nowMs) : undefined
+    const hasLostPair =
+      pair !== undefined && (pair.stance === 'pause' || isOver(this.#waitingSinceMs, pair.waitMs, nowMs))
     const mustPause =
       handling.kind === 'pauseIfAllDown'
         ? isOver(this.#unlistedSinceMs, SETTLE_MS, nowMs)
-        : handling.kind === 'pauseMinority' && this.#isCutOff
+        : hasLostPair || (handling.kind === 'pauseMinority' && this.#isCutOff)
     if (mustPause || view.isOutranked) return this.#turnTo(true)
     if (this.#isPaused) {
       // Resuming needs a leader, because the other nodes may have continued without this one.
       const mayResume = handling.kind === 'pauseIfAllDown' ? this.#unlistedSinceMs === undefined : view.hasLeader
       return mayResume ? this.#turnTo(false) : undefined
     }
-    const heals = startsLineages(handling, view.discNodes)
+    const heals = startsLineages(this.#handling, view)
     if (!heals || !view.isDisc || !isOver(this.#minoritySinceMs, SETTLE_MS, nowMs)) return undefined
     if (view.reachesOtherLineage && !isOver(this.#minoritySinceMs, OTHERS_FIRST_MS, nowMs)) return undefined
     return 'startOwnLineage'

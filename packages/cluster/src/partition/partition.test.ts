@@ -86,7 +86,7 @@ test('two disc nodes: a survivor keeps an entry that the leader may have committ
 })
 
 test('two disc nodes cut apart both go on; when they meet, the one with more clients wins', () => {
-  const { cluster, nodes } = clusterOf(2)
+  const { cluster, nodes } = clusterOf(2, { kind: 'autoheal' })
   const [a, b] = nodes
   b.connections = 3
   split(cluster, [a], [b])
@@ -296,7 +296,7 @@ test('a forced start of a node that holds nothing waits like any other', () => {
 /** Two nodes apart, each with a history of its own; `a` is the one to compare them, for its number is the higher one. */
 function twoSides(firstSeed = 1): { cluster: TestCluster; a: TestNode; b: TestNode } {
   for (let seed = firstSeed; ; seed += 1) {
-    const cluster = new TestCluster({ seed })
+    const cluster = new TestCluster({ handling: { kind: 'autoheal' }, seed })
     const [a, b] = cluster.running('a', 'b') as unknown as Nodes
     cluster.restarts = true
     a.connections = 9
@@ -362,7 +362,7 @@ test('those who start together after a forced start do not become a majority of 
 test.each([1, 2, 3, 4])(
   'a starting node joins the winning side that waits for it, although a later lineage exists (%i)',
   (seed) => {
-    const cluster = new TestCluster({ seed })
+    const cluster = new TestCluster({ handling: { kind: 'autoheal' }, seed })
     const [a, b] = cluster.running('a', 'b') as unknown as Nodes
     cluster.restarts = true
     for (const node of [a, b]) node.crash()

@@ -14,7 +14,7 @@ let winner: TestNode
 
 /** The loser leads the queues `orders` and `other`, which both sides know. */
 function part(featureFlags = FEATURE_FLAG_NAMES): void {
-  cluster = new TestCluster({ featureFlags })
+  cluster = new TestCluster({ handling: { kind: 'autoheal' }, featureFlags })
   ;[loser, winner] = cluster.running('a', 'b') as [TestNode, TestNode]
   cluster.restarts = true
   declare('orders', LIMITED)

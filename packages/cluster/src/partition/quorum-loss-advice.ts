@@ -16,12 +16,14 @@ type Candidate = PositionAnswer & { readonly name: NodeName }
 
 export class QuorumLossAdvice {
   readonly #host: ClusterHost
+  readonly #isPair: () => boolean
   #leaderlessSinceMs: number | undefined = undefined
   #askAtMs = 0
   #text: string | undefined = undefined
 
-  constructor(host: ClusterHost) {
+  constructor(host: ClusterHost, isPair: () => boolean) {
     this.#host = host
+    this.#isPair = isPair
   }
 
   /** Undefined while the cluster has a quorum or may regain it by itself. */
@@ -73,7 +75,8 @@ export class QuorumLossAdvice {
     const others = unreachable
       .filter((id) => this.#host.isOfOtherVersion(id))
       .map((id) => metadata.member(id)?.name ?? id)
-    const help = others.length > 0 ? sameVersionText(others) : quorumLossAdviceText(names, needed, survivor?.name)
+    const help =
+      others.length > 0 ? sameVersionText(others) : quorumLossAdviceText(names, needed, survivor?.name, this.#isPair())
     // A node that is joining or rejoining has no voters until it receives a log, and cannot be forced to start.
     const text = voters.length > 0 && needed > 0 ? help : undefined
     if (text !== undefined && text !== this.#text)
@@ -93,10 +96,13 @@ export function quorumLossAdviceText(
   missing: readonly string[],
   needed: number,
   survivor: NodeName | undefined,
+  isPair = false,
 ): string {
   const start =
     needed === missing.length ? `start ${missing.join(' and ')}` : `start ${needed} of ${missing.join(', ')}`
   if (survivor === undefined) return start
+  // In a pair, an unreachable node may be serving clients.
+  if (isPair) return `${start}, or, if you are sure that it is not running, run 'ctl -n ${survivor} force_boot'`
   const gone = missing.length === 1 ? 'if it is permanently lost' : 'if they are permanently lost'
   return `${start}, or, ${gone}, run 'ctl -n ${survivor} force_boot'`
 }

@@ -43,13 +43,13 @@ function expectUndisturbed(...nodes: TestNode[]): void {
 
 describe.each(['higher', 'lower'])('the side with more clients has the %s lineage', (order) => {
   function twoSides() {
-    const cluster = new TestCluster()
+    const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
     const [a, b] = cluster.running('a', 'b')
     return split(cluster, a, b)
   }
 
   function twoSidesAndStoppedNode() {
-    const cluster = new TestCluster()
+    const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
     const [a, b] = cluster.running('a', 'b')
     const stopped = cluster.add('stopped')
     expect(stopped.join(a, 'ram').ok).toBe(true)
@@ -257,7 +257,7 @@ describe.each(['higher', 'lower'])('the side with more clients has the %s lineag
 })
 
 function forceMinority(removedCount: number) {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const [forced, ...majority] = cluster.running('a', 'b', 'c', 'd', 'e')
   for (const node of majority) cut(cluster, forced, node)
   forced.crash()
@@ -282,7 +282,7 @@ test('a side that has removed only some nodes of the winning side joins it', () 
 })
 
 test('a removed node is refused by a contact that joined a later lineage after the node stopped', () => {
-  const cluster = new TestCluster()
+  const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
   const [a, removed] = cluster.running('a', 'b')
   removed.crash()
   forget(cluster, a, removed)

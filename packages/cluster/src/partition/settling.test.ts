@@ -129,7 +129,7 @@ describe('a change that a member has acknowledged without storing it is not shar
 test.each([0, 70_000])(
   'a node that merges after all members adds its changes, but no deleted user (one is down for %i ms)',
   (downMs) => {
-    const cluster = new TestCluster()
+    const cluster = new TestCluster({ handling: { kind: 'autoheal' } })
     const [a, b] = cluster.running('a', 'b')
     const lineageOf = ({ service }) => service.status().lineage
     a.connections = 9

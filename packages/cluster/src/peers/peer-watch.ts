@@ -31,6 +31,7 @@ import type {
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 import { subscribe, type Unsubscribe } from '../interfaces/subscription.ts'
 import { NON_MEMBER_REQUESTS } from '../protocol/membership-messages.ts'
+import { ExitEvidence } from './exit-evidence.ts'
 import { FailureDetector, type PeerInput } from './failure-detector.ts'
 import { PeerBook } from './peer-book.ts'
 import { PeerClocks } from './peer-clocks.ts'
@@ -51,6 +52,8 @@ interface PeerWatchOptions {
   /** Whether this node continues without a majority. */
   readonly startsLineages: () => boolean
   readonly tickMs: number
+  /** Whether no other node can have continued without this one (EXIT-2). */
+  readonly isCurrent: (nowMs: number) => boolean
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
@@ -68,6 +71,7 @@ interface PeerWatchOptions {
 export class PeerWatch {
   readonly requests: PeerRequests
   readonly detector: FailureDetector
+  readonly exits = new ExitEvidence()
   readonly settings: PeerSettings
   readonly #clocks: PeerClocks
   readonly #options: PeerWatchOptions
@@ -103,6 +107,7 @@ export class PeerWatch {
       onMessage: (peer, message) => this.#onMessage(peer, message),
       onConnected: (peer) => this.#onConnected(peer),
       onDisconnected: (peer, reason) => this.#onDisconnected(peer, reason),
+      onExitWatch: (peer, incarnation, state) => this.#onExitWatch(peer, incarnation, state),
       onAsk: (from, name, payload, answer) => this.#onAsk(from, name, payload, answer),
       isSupervised: (peer) => this.detector.isSupervised(peer),
     }
@@ -212,6 +217,10 @@ export class PeerWatch {
 
   tick(nowMs: number): void {
     this.requests.tick(nowMs)
+    // The address of a container vanishes with its process, so no connection is refused.
+    for (const node of this.exits.undisputed(nowMs))
+      if (this.detector.isUp(node) && this.detector.incarnation(node) === this.exits.exitedIncarnation(node))
+        this.#onRefused(node)
     // A new suspicion is reported at once, because the leader may be about to decide which node is down.
     const isNews = this.#detect({ kind: 'tick' })
     if (!isNews && nowMs - this.#heartbeatAtMs < this.settings.shortestMs) return
@@ -237,6 +246,7 @@ export class PeerWatch {
     for (const node of changes.removed) {
       this.#detect({ kind: 'forget', node })
       this.#vitals.delete(node)
+      this.exits.forget(node)
       this.settings.forget(node)
       this.#clocks.forget(node)
       this.#rejections.delete(node)
@@ -285,6 +295,7 @@ export class PeerWatch {
       clock: _clock,
       ...vitals
     } = heartbeat
+    this.exits.heartbeat(id, incarnation, this.#options.clock.nowMs())
     this.#histories.set(id, { lineage: vitals.lineage, history })
     if (this.#hasDiverged(id, heartbeat)) {
       this.#handleDiverged(id, heartbeat)
@@ -386,12 +397,21 @@ export class PeerWatch {
       this.requests.disconnected(peer)
       this.#detect({ kind: 'closed', node: peer })
     }
-    if (reason === 'refused' && this.#detect({ kind: 'refused', node: peer })) {
-      this.beat() // The leader waits for a majority to report the exit.
-      this.#options.onLoss()
-    }
+    if (reason === 'refused') this.#onRefused(peer)
     if (reason === 'otherVersion' || reason === 'unauthenticated') this.#rejections.set(peer, reason)
     else this.#rejections.delete(peer)
+  }
+
+  #onRefused(peer: NodeId): void {
+    if (!this.#detect({ kind: 'refused', node: peer })) return
+    this.beat() // The leader waits for a majority to report the exit.
+    this.#options.onLoss()
+  }
+
+  #onExitWatch(peer: NodeId, incarnation: number, state: 'open' | 'ended'): void {
+    const nowMs = this.#options.clock.nowMs()
+    if (state === 'open') this.exits.reopened(peer, incarnation)
+    else this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs), nowMs })
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

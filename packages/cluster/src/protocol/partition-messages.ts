@@ -101,6 +101,31 @@ export const SIDE: RequestType<undefined, SideAnswer> = {
   timeoutMs: 3000,
 }
 
+/** The log position of a disc node that has lost the other one. */
+export interface ClaimQuestion {
+  readonly lineage: Lineage
+  readonly lastIndex: number
+  readonly commitIndex: number
+}
+
+/** Asks the witness of a pair for the right to continue alone (PAIR-4). */
+export const CLAIM: RequestType<ClaimQuestion, { readonly isGranted: boolean }> = {
+  name: 'cluster.claim',
+  question: jsonObject(({ lineage, lastIndex, commitIndex }) =>
+    [lineage, lastIndex, commitIndex].every(Number.isInteger),
+  ),
+  answer: jsonObject(({ isGranted }) => typeof isGranted === 'boolean'),
+  timeoutMs: 1000,
+}
+
+/** Asks a ram node to give up the lease that it has from a leader that has exited (PAIR-5). */
+export const RELEASE: RequestType<undefined, undefined> = {
+  name: 'cluster.release',
+  question: NO_PAYLOAD,
+  answer: NO_PAYLOAD,
+  timeoutMs: 1000,
+}
+
 /** Tells the losing side to join the other lineage. Its leader forwards the request to its members. */
 export const YIELD: RequestType<YieldQuestion, YieldAnswer> = {
   name: 'cluster.yield',

@@ -24,7 +24,7 @@ export const PARTITION_SETTINGS = {
     key: 'cluster_partition_handling',
     type: oneOf(HANDLING, 'auto'),
     default: 'auto' as const,
-    text: "What a node does when it cannot reach a majority of the disc nodes. `pause_minority` refuses clients until it can. `autoheal` continues with the reachable nodes, and merges the sides when the partition ends. `ignore` serves the node's own queues and refuses metadata changes. `pause_if_all_down` pauses when none of the listed nodes is reachable. `auto` is pause_minority with three or more disc nodes, and autoheal with fewer.",
+    text: "What a node does when it cannot reach a majority of the disc nodes. `pause_minority` refuses clients until it can. `autoheal` continues with the reachable nodes, and merges the sides when the partition ends. `ignore` serves the node's own queues and refuses metadata changes. `pause_if_all_down` pauses when none of the listed nodes is reachable. `auto` is pause_minority with three or more disc nodes. With fewer, a node continues after the other has exited, and in a partition only the tie-breaker or the node that reaches the witness does.",
   }),
   salvage: single({
     key: 'cluster_partition_handling.autoheal.salvage',

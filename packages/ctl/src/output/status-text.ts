@@ -116,7 +116,7 @@ export function clusterStatusText(facts: Facts, style: TextStyle): string {
   const ramNodes = names(facts, 'ram_nodes')
   return sections(
     [
-      ['Basics', [`Cluster name: ${factText(facts, 'cluster_name')}`]],
+      ['Basics', [`Cluster name: ${factText(facts, 'cluster_name')}`, ...arbiterLines(facts)]],
       ['Disk Nodes', names(facts, 'disk_nodes')],
       ...(ramNodes.length > 0 ? [['RAM Nodes', ramNodes] as const] : []),
       ['Running Nodes', names(facts, 'running_nodes')],
@@ -187,6 +187,13 @@ function standbySection(facts: Facts): (readonly [string, readonly string[]])[] 
   return text === '' ? [] : [['Standby site', text.split('\n')]]
 }
 
+/** RabbitMQ does not have these lines. They are among the basics, which come before the lists that scripts search. */
+function arbiterLines(facts: Facts): readonly string[] {
+  const [tieBreaker, witness] = [factText(facts, 'tie_breaker'), factText(facts, 'witness')]
+  if (tieBreaker !== '') return [`Tie-breaker: ${tieBreaker} (continues if the two disk nodes lose contact)`]
+  return witness === '' ? [] : [`Witness: ${witness} (the disk node that reaches it continues in a partition)`]
+}
+
 /**
  * RabbitMQ does not have this section. It comes last and names no node, because scripts cut out the lines between two
  * headings, and search the output for node names.
@@ -196,7 +203,7 @@ function pairSection(facts: Facts): (readonly [string, readonly string[]])[] {
   const lines = [
     'If the two disk nodes cannot reach each other, both keep serving clients, and their data is merged afterwards.',
     'Messages can then be delivered twice or out of order, and transient messages can be lost.',
-    'To prevent this, add a third disk node.',
+    "To prevent this, use cluster_partition_handling = auto, and run 'ctl enable_feature_flag all'.",
   ]
   return [['Two-node cluster', lines]]
 }

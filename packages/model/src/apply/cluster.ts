@@ -76,13 +76,14 @@ function enable(target: Change, name: string): void {
  * that it commits with its lineage finish a switchover. The new primary site then stays the primary one.
  */
 export function decideStartLineage(state: MetadataState, command: StartLineage): Decision {
-  const { lineage, node, forgotten, takesOver, promotesSite, knownPromotions = 0, apart } = command
+  const { lineage, node, forgotten, takesOver, promotesSite, knownPromotions = 0, apart, isExclusive } = command
   if (state.lineage === lineage) return keep()
   const starter = state.members.get(node)
   if (starter === undefined) return refuse({ kind: 'noSuchMember', node })
 
   const steps = function* (target: Change): Steps {
-    target.startLineage({ lineage, since: target.index, node, ...(apart === undefined ? {} : { apart }) })
+    const others = { ...(apart && { apart }), ...(isExclusive && { isExclusive }) }
+    target.startLineage({ lineage, since: target.index, node, ...others })
     const completesSwitchover = promotesSite === true && !starter.isStandby && knownPromotions <= state.sites.promotions
     if (completesSwitchover) completeSwitchover(target)
 

@@ -274,6 +274,7 @@ const READERS: Readers = {
       ...(knownPromotions === 0 ? {} : { knownPromotions }),
       ...(message.unreachable.length === 0 ? {} : { unreachable: message.unreachable as NodeId[] }),
       ...readApart(apart),
+      ...(message.isExclusive === true && { isExclusive: true }),
     }
   },
   standbyUp(command) {

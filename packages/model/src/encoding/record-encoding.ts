@@ -357,6 +357,7 @@ export function readLineage(message: Read<'Lineage'>): LineageRecord {
     since: wireInteger(since),
     node: node as NodeId,
     ...readApart(apart),
+    ...(message.isExclusive === true && { isExclusive: true }),
   }
 }
 

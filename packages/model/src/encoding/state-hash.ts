@@ -56,8 +56,9 @@ export class StateHash {
     this.#high = OFFSET_HIGH
     this.#addText(state.clusterName)
     for (const flag of state.featureFlags) this.#addText(flag)
-    for (const { lineage, since, node, apart = [] } of state.lineages) {
+    for (const { lineage, since, node, apart = [], isExclusive } of state.lineages) {
       this.#addText(`${lineage} ${since} ${node} ${apart.map((other) => `${other.node}:${other.incarnation}`).join()}`)
+      if (isExclusive) this.#addText('exclusive')
     }
     for (const [proposer, session] of state.proposers.entries()) {
       this.#addText(`${proposer} ${session.floor} ${[...session.applied].join()}`)

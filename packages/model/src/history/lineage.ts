@@ -79,6 +79,16 @@ export function forkIndex(one: readonly LineageStart[], other: readonly LineageS
 }
 
 /**
+ * Whether a node that has followed `lineage` has only fallen behind the history with these `lineages`, because each later
+ * one was the only side that continued.
+ */
+export function hasOnlyFallenBehind(lineage: Lineage, lineages: readonly LineageRecord[]): boolean {
+  const at = lineages.findIndex((record) => record.lineage === lineage)
+  const later = at < 0 && lineage !== FOUNDING_LINEAGE ? [] : lineages.slice(at + 1)
+  return later.length > 0 && later.every(({ isExclusive }) => isExclusive)
+}
+
+/**
  * True if an entry that `state` has not applied yet may declare this queue. That is impossible for an earlier lineage
  * of this history, but an unknown lineage may be the one that the state is about to enter.
  */

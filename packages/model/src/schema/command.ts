@@ -325,6 +325,8 @@ export interface StartLineage {
   readonly unreachable?: readonly NodeId[]
   /** The disc members that may continue in another lineage, with their incarnations. */
   readonly apart?: readonly NodeIncarnation[]
+  /** The other members have exited or paused, so those in `apart` have only fallen behind. Needs the capability `safePairs`. */
+  readonly isExclusive?: true
 }
 
 /** Repeats a change from the losing side of a partition. */

@@ -41,6 +41,9 @@ export const IMPORTED_DEFINITIONS = 'imported-definitions'
 /** Global, under a member's id: its last incarnation that may have started a lineage. It is neither listed nor exported. */
 export const UNREACHABLE_MEMBER = 'unreachable-member'
 
+/** Global: the roles in a cluster with one or two disc nodes (pair-roles.ts). It is neither listed nor exported. */
+export const PAIR_ROLE = 'pair-role'
+
 /**
  * Global, under the name of a node that lost its data, until its replicas are restored. Under `ids`: the replaced members
  * that may return. It is neither listed nor exported.
@@ -57,6 +60,16 @@ export const CHANGED_TYPE = '"changed type"'
 export const DETACHED_COPY = 'detached-copy'
 /** While this parameter exists, no shovel, federation link or migration runs. */
 export const SUSPENDED_LINKS = { component: DETACHED_COPY, vhost: '', name: 'links' } as const
+
+/** The components that hold the nodes' own records. They cause no event, and count towards no limit. */
+export const NODE_RECORDS: ReadonlySet<string> = new Set([
+  SHOVEL_ID,
+  SHOVEL_PROGRESS,
+  UNREACHABLE_MEMBER,
+  PAIR_ROLE,
+  REPLACED_MEMBER,
+  DETACHED_COPY,
+])
 
 /** Returns undefined if the limit is missing or unreadable, or negative as in RabbitMQ. */
 export function limitIn(value: string, name: string): number | undefined {

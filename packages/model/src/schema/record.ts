@@ -440,6 +440,8 @@ export interface LineageRecord {
   readonly node: NodeId
   /** The disc members that may have continued in another lineage, with their incarnations. */
   readonly apart?: readonly NodeIncarnation[]
+  /** No other member has continued, not even those in `apart`. */
+  readonly isExclusive?: true
 }
 
 /** One incarnation of a node. */

@@ -123,7 +123,7 @@ function crowding({ members }: Members, node: NodeId, replicas: readonly NodeId[
   return cost
 }
 
-function isSameMachine(one: MemberRecord, other: MemberRecord): boolean {
+export function isSameMachine(one: MemberRecord, other: MemberRecord): boolean {
   return one.machine !== undefined && one.machine === other.machine && one.zone === other.zone
 }
 

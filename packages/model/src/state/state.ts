@@ -107,7 +107,8 @@ export class MetadataState {
 
   /** See `Metadata.apart`. */
   apart(): readonly NodeId[] {
-    const { apart = [] } = this.lineages.at(-1) ?? {}
+    const { apart = [], isExclusive } = this.lineages.at(-1) ?? {}
+    if (isExclusive) return []
     const stillApart = apart.filter(({ node, incarnation }) => this.members.get(node)?.incarnation === incarnation)
     return stillApart.map(({ node }) => node)
   }

@@ -28,6 +28,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'A dead-lettered, due or committed message without a target is dropped, unless retain-dropped is set.',
   },
+  safePairs: {
+    flag: WARREN_0_8,
+    without: 'With one or two disc nodes, `auto` means `autoheal`, so both sides of a partition serve clients.',
+  },
   equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
   keepsStalledQueues: {
     flag: WARREN_0_8,

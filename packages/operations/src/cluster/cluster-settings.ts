@@ -1,7 +1,14 @@
-/** The cluster's name and its feature flags. */
+/** The cluster's name, its tie-breaker and its feature flags. */
 
-import { ok } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES, FEATURE_FLAGS, type FeatureFlag, type Metadata } from '@warren/model'
+import { fail, ok } from '@warren/kernel'
+import {
+  FEATURE_FLAG_NAMES,
+  FEATURE_FLAGS,
+  type FeatureFlag,
+  type Metadata,
+  missingFlagFor,
+  tieBreakerRecord,
+} from '@warren/model'
 import { z } from 'zod'
 import { defineAction, refusal } from '../registry/action.ts'
 
@@ -31,6 +38,33 @@ export const setClusterName = defineAction({
       summary: 'Sets the cluster name',
       arguments: [{ name: 'name', text: 'New name of the cluster' }],
       banner: 'Setting cluster name to <name> ...',
+    },
+  ],
+})
+
+/** The choice applies whenever the node is one of two disc nodes without a witness. */
+export const setTieBreaker = defineAction({
+  name: 'setTieBreaker',
+  summary: 'Choose the disc node that continues when two disc nodes lose contact',
+  input: z.object({ node: z.string() }),
+  destroys: false,
+  permission: { tag: 'administrator' },
+  async run({ app }, { node }) {
+    const flag = missingFlagFor(app.metadata.featureFlags, 'safePairs')
+    if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
+    const member = [...app.metadata.members()].find(({ name }) => name === node)
+    if (member === undefined) return refusal('invalid', `node '${node}' is not a member of the primary site`)
+    if (member.role !== 'disc')
+      return refusal('invalid', `node '${node}' is a ram node: the tie-breaker must be a disc node`)
+    return app.propose(tieBreakerRecord(member.name))
+  },
+  commands: [
+    {
+      name: 'set_tie_breaker',
+      section: 'Cluster',
+      summary: 'Chooses the disc node that continues when two disc nodes without a witness lose contact',
+      arguments: [{ name: 'node', text: 'Full name of a disc node, as shown by cluster_status' }],
+      banner: 'Making <node> the tie-breaker ...',
     },
   ],
 })

@@ -1,5 +1,5 @@
 /** The states in which a healthy cluster gives weaker guarantees than its operator is likely to assume. */
-import { type Metadata, nodeGroupOf } from '@warren/model'
+import { type Metadata, nodeGroupOf, pairArbiter } from '@warren/model'
 
 /** The fewest voters whose majority survives the loss of one. */
 const VOTERS_MIN = 3
@@ -23,12 +23,15 @@ export function unfinishedUpgrade(metadata: Metadata): UnfinishedUpgrade | undef
 
 type DiscNodeShortage = { readonly disc_nodes: number; readonly ram_nodes: readonly string[] }
 
-/** Defined if the primary site has enough nodes for a majority that survives a failure, but too few of them vote. */
+/**
+ * Defined if the primary site has enough nodes for a majority that survives a failure, but too few of them vote. Two disc
+ * nodes with an arbiter need no majority.
+ */
 export function discNodeShortage(metadata: Metadata): DiscNodeShortage | undefined {
   // The additional nodes of a node group are ram nodes by design, and fail with their first node.
   const nodes = [...metadata.members()].filter(({ firstNode }) => firstNode === undefined)
   const ramNodes = nodes.filter(({ role }) => role === 'ram').map(({ name }) => name)
   const discNodes = nodes.length - ramNodes.length
-  if (nodes.length < VOTERS_MIN || discNodes >= VOTERS_MIN) return undefined
+  if (nodes.length < VOTERS_MIN || discNodes >= VOTERS_MIN || pairArbiter(metadata) !== undefined) return undefined
   return { disc_nodes: discNodes, ram_nodes: ramNodes }
 }

@@ -31,6 +31,7 @@ export const CLUSTER_FINDINGS = {
   no_zone: 'warning',
   setting_differs: 'warning',
   too_few_disc_nodes: 'warning',
+  no_witness: 'info',
   upgrade_unfinished: 'warning',
   queue_unavailable: 'error',
   replicas_out_of_sync: 'warning',

@@ -4,7 +4,7 @@
  */
 
 import { ITEM_US } from '@warren/kernel'
-import { hasCapability, isRetaining, type Metadata, retainedFrom } from '@warren/model'
+import { hasCapability, isRetaining, type Metadata, pairArbiter, retainedFrom } from '@warren/model'
 import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
 import { expiringListeners } from '../cluster/health.ts'
@@ -154,8 +154,10 @@ export function memberFindings(app: AppControl): readonly Finding[] {
 export function guaranteeFindings(metadata: Metadata): readonly Finding[] {
   const cluster = { kind: 'cluster', name: metadata.clusterName } as const
   const [shortage, upgrade] = [discNodeShortage(metadata), unfinishedUpgrade(metadata)]
+  const arbiter = pairArbiter(metadata)
   return [
     ...(shortage === undefined ? [] : [findingOf('too_few_disc_nodes', cluster, shortage)]),
+    ...(arbiter?.role === 'disc' ? [findingOf('no_witness', cluster, { tie_breaker: arbiter.name })] : []),
     ...(upgrade === undefined ? [] : [findingOf('upgrade_unfinished', cluster, upgrade)]),
   ]
 }

@@ -21,8 +21,8 @@ import { COOKIE_MISMATCH_TEXT, type Cookie } from './cookie.ts'
 const PROTOCOL_VERSION = 3
 const OLDEST_VERSION = 3
 const OLDEST_VERSION_OF_CTL = 2
-export type Purpose = 'control' | 'data' | 'ask' | 'ctl'
-const PURPOSES: readonly Purpose[] = ['control', 'data', 'ask', 'ctl']
+export type Purpose = 'control' | 'data' | 'ask' | 'watch' | 'ctl'
+const PURPOSES: readonly Purpose[] = ['control', 'data', 'ask', 'watch', 'ctl']
 
 export type HandshakeError =
   | { readonly kind: 'cookieMismatch'; readonly text: string }

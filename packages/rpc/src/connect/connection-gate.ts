@@ -54,6 +54,11 @@ export class ConnectionGate {
     this.#unproven -= 1
   }
 
+  /** Turns on TCP keepalive, which frees an abandoned connection without sending data. */
+  probeWhenIdle(address: string, idleMs: number): void {
+    this.#admitted.get(address)?.socket.setKeepAlive(true, idleMs)
+  }
+
   get connections(): number {
     return this.#admitted.size
   }

@@ -100,6 +100,8 @@ export interface DialOptions {
   readonly checkRelease?: CheckRelease | undefined
   /** Called when the TCP connection of a lane is established. */
   readonly onConnect?: () => void
+  /** For the purpose `watch`: called if the other side's kernel ends the connection with a FIN, and not with a reset. */
+  readonly onFin?: () => void
   readonly listener: DialedListener
 }
 
@@ -116,6 +118,12 @@ const LOOKUP_MS_MAX = 30_000
 const KEEPALIVE_MS = 1000
 /** ctl blocks while its terminal accepts no output, for example on a slow link or after Ctrl-S. */
 const CTL_KEEPALIVE_MS = 60_000
+
+/**
+ * A `watch` stream has no pings, because a process that exits with unread bytes resets the connection. TCP keepalive at
+ * this interval keeps it in the tables of firewalls instead.
+ */
+export const IDLE_PROBE_MS = 15_000
 
 /** An unresponsive end is detected within twice the returned time. */
 export function keepaliveOf(purpose: Purpose, peersMs = KEEPALIVE_MS): number {
@@ -269,7 +277,11 @@ function connect(options: DialOptions, { security, lookup, onStream, onUnconnect
   socket.once('connect', () => {
     const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
     const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
-    const session = connectSession(security.secure(socket), keepaliveMs, isSupervised)
+    const isIdle = purpose === 'watch'
+    if (isIdle) socket.setKeepAlive(true, IDLE_PROBE_MS)
+    const secured = security.secure(socket)
+    if (options.onFin !== undefined) secured.once('end', options.onFin)
+    const session = connectSession(secured, isIdle ? undefined : keepaliveMs, isSupervised)
     lane = new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
     options.onConnect?.()
     onStream(lane)

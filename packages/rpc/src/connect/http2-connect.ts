@@ -15,7 +15,11 @@ const DIALER_WINDOW_BYTES = 16 * 1024 * 1024
 export const SESSION_MEGABYTES_MAX = 2048
 
 /** Returns a session that may still be connecting. Failures are reported by its 'error' event. */
-export function connectSession(socket: Socket, keepaliveMs: number, isSupervised?: () => boolean): ClientHttp2Session {
+export function connectSession(
+  socket: Socket,
+  keepaliveMs: number | undefined,
+  isSupervised?: () => boolean,
+): ClientHttp2Session {
   // Some hosts are invalid in a URL (`node.1`, `fe80::1%eth0`), so only the socket and the requests name the host.
   const session = connectHttp2(`${socket instanceof TLSSocket ? 'https' : 'http'}://warren`, {
     createConnection: () => socket,
@@ -25,6 +29,6 @@ export function connectSession(socket: Socket, keepaliveMs: number, isSupervised
   session.once('connect', () => {
     if (!session.destroyed) session.setLocalWindowSize(DIALER_WINDOW_BYTES)
   })
-  keepSessionAlive(session, keepaliveMs, isSupervised)
+  if (keepaliveMs !== undefined) keepSessionAlive(session, keepaliveMs, isSupervised)
   return session
 }

@@ -26,7 +26,7 @@ import type { TlsIdentity } from '../tls/tls-identity.ts'
 import { ENDED_HANDSHAKE_TEXT, NO_TLS_TEXT } from '../tls/tls-texts.ts'
 import { status } from '../wire/grpc-status.ts'
 import { ConnectionGate } from './connection-gate.ts'
-import { type CheckRelease, keepaliveOf, statusOf } from './dial.ts'
+import { type CheckRelease, IDLE_PROBE_MS, keepaliveOf, statusOf } from './dial.ts'
 import { GrpcServer } from './grpc-server.ts'
 
 export interface OpenedStream {
@@ -97,7 +97,7 @@ export class PeerListener {
       messageBytesMax: HELLO_BYTES_MAX,
       streamsPerConnectionMax: STREAMS_PER_CONNECTION_MAX,
       methods: {
-        [CONTROL_PATH]: (stream) => this.#accept(stream, ['control', 'ask']),
+        [CONTROL_PATH]: (stream) => this.#accept(stream, ['control', 'ask', 'watch']),
         [DATA_PATH]: (stream) => this.#accept(stream, ['data']),
         [EXECUTE_PATH]: (stream) => this.#accept(stream, ['ctl']),
       },
@@ -232,7 +232,8 @@ export class PeerListener {
     stream.takeUpTo(MESSAGE_BYTES_MAX)
     const { keepaliveMs, isSupervised } = this.#options
     const intervalMs = purpose === 'data' ? BATCH_SENDER_KEEPALIVE_MS : keepaliveOf(purpose, keepaliveMs)
-    stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
+    if (purpose === 'watch') this.#gate.probeWhenIdle(stream.remoteAddress, IDLE_PROBE_MS)
+    else stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
     if (purpose === 'ctl') {
       this.#unencrypted.delete(stream.remoteAddress)

@@ -20,6 +20,7 @@ import { Redial } from '../connect/redial.ts'
 import { type ByteStream, CONTROL_PATH, MESSAGE_BYTES_MAX } from '../streams/byte-stream.ts'
 import { decodeControl, encodeControl } from '../wire/control-wire.ts'
 import { status } from '../wire/grpc-status.ts'
+import { ExitWatches } from './exit-watches.ts'
 
 interface GrpcControlLanesOptions {
   readonly dialOptions: () => NodeDialOptions
@@ -36,14 +37,17 @@ type Incoming = { readonly stream: ByteStream; readonly incarnation: number }
 const ASK_STREAMS_MAX = 64
 
 export class GrpcControlLanes implements ControlLanes {
+  readonly exitWatches: ExitWatches
   readonly #options: GrpcControlLanesOptions
   readonly #outgoing = new Map<NodeId, Outgoing>()
   readonly #incoming = new Map<NodeId, Incoming>()
   #listener: ControlListener | undefined = undefined
+  #watched: readonly NodeId[] = []
   #askStreams = 0
 
   constructor(options: GrpcControlLanesOptions) {
     this.#options = options
+    this.exitWatches = new ExitWatches({ dialOptions: options.dialOptions, listener: () => this.#listener })
   }
 
   get listener(): ControlListener | undefined {
@@ -53,7 +57,10 @@ export class GrpcControlLanes implements ControlLanes {
   /** Without a listener the application is stopped, so incoming streams are closed and new ones are refused. */
   set listener(listener: ControlListener | undefined) {
     this.#listener = listener
-    if (listener === undefined) this.#dropIncoming(NOT_RUNNING_TEXT)
+    if (listener !== undefined) return
+    this.watchExits([])
+    this.exitWatches.announceStop()
+    this.#dropIncoming(NOT_RUNNING_TEXT)
   }
 
   send(peer: NodeId, message: ControlMessage): void {
@@ -84,7 +91,13 @@ export class GrpcControlLanes implements ControlLanes {
     for (const [id, peer] of wanted) {
       if (!this.#outgoing.has(id)) this.#dial(id, peer)
     }
+    this.watchExits(this.#watched) // A watched peer may have a new address.
     this.#options.peersChanged(peers)
+  }
+
+  watchExits(peers: readonly NodeId[]): void {
+    this.#watched = peers
+    this.exitWatches.set(peers.flatMap((id) => this.#outgoing.get(id)?.peer ?? []))
   }
 
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void {
@@ -227,6 +240,7 @@ export class GrpcControlLanes implements ControlLanes {
         listener: {
           onOpen: (stream) => {
             outgoing.stream = stream
+            this.exitWatches.renew(id)
             this.#listener?.onConnected(id)
             return (bytes) => {
               const message = decodeControl(bytes)

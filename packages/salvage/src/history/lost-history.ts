@@ -8,6 +8,7 @@ import type { Disk, Lineage, NodeId, QueueUid } from '@warren/kernel'
 import {
   completeReplicas,
   hasLeftSyncSet,
+  hasOnlyFallenBehind,
   historyPointOf,
   keepsCopy,
   type Metadata,
@@ -37,6 +38,8 @@ export interface LostHistory extends LostSites {
   readonly appliedIndex?: number
   /** The first Raft index at which the winning history differs, although it has the same lineage (MAJORITY-3). */
   readonly divergedAt?: number | undefined
+  /** The cluster has continued this history while the node served no client, so the node has nothing of its own (PLAN-9). */
+  readonly hasNotForked?: true
   /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
   /** The members that were running on the losing side at its end. */
@@ -217,6 +220,16 @@ export function salvageTarget(
 ): QueueRecord | undefined {
   const queue = winner.queueByUid(lost.uid)
   return queue !== undefined && isSameQueue(lost, queue) ? queue : winner.queue(lost.vhost, lost.name)
+}
+
+/** PLAN-9. Call this once the metadata has caught up, and before messages are saved. */
+export async function noteUnforkedHistory(disk: Disk, { lineages }: Pick<Metadata, 'lineages'>): Promise<void> {
+  const history = await readLostHistory(disk)
+  if (history === undefined) return
+  const { hasNotForked: noted, ...rest } = history
+  // A node that has left its cluster again may have to rejoin a history that has forked after all.
+  const hasNotForked = history.divergedAt === undefined && hasOnlyFallenBehind(history.lineage, lineages)
+  if (hasNotForked !== (noted === true)) await writeHistory(disk, { ...rest, ...(hasNotForked && { hasNotForked }) })
 }
 
 /**

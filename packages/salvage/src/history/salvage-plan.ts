@@ -14,6 +14,8 @@
  * winning side. They must leave the log.
  * PLAN-8 After a divergence, a member of the sync set may have forgotten messages, so PLAN-1 does not hold. The leader's
  * log says which messages the queue has never had (POSITION-4).
+ * PLAN-9 If only one node of a pair has continued, the other returns like any member that was down. It saves nothing, or
+ * consumed messages would come again, unless a policy has promoted a mirror that was not in sync.
  */
 
 import { restartIndexOf } from '@warren/broker'

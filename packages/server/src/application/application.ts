@@ -166,6 +166,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
         targetGroupSize: config.isReconciling ? config.targetGroupSize : undefined,
       },
       proposalFilters: proposalFiltersOf(config, definitions),
+      isStarting: () => definitions()?.isStarting ?? true,
     },
     raftLog: { spareBytes: RAFT_SPARE_BYTES },
     messageLog: { memoryBytes: config.messageMemoryBytes },

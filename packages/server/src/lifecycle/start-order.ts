@@ -37,6 +37,7 @@ import type { StartRefusal } from '@warren/operations'
 import {
   CopyRegistry,
   DirectorySalvagePort,
+  noteUnforkedHistory,
   readLostHistory,
   Salvager,
   SalvageStore,
@@ -102,7 +103,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly heartbeatMs: number
   readonly cluster: Pick<
     ServiceOptions,
-    'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters' | 'diskActivity'
+    'settings' | 'partitionHandling' | 'rebuild' | 'proposalFilters' | 'isStarting' | 'diskActivity'
   >
   readonly messageLog: Pick<LogOptions, Extract<keyof LogOptions, `${string}Bytes`> | 'pageNumbers'>
   readonly streams: Pick<StoreOptions, 'threads' | Extract<keyof StoreOptions, `${string}Bytes`>>
@@ -225,6 +226,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const metadata = started.value
   raft.releaseRecovery()
   await restoreLostDefinitions(disk, metadata, timers, log.scope('cluster'))
+  await noteUnforkedHistory(disk, metadata.current)
   await sumSharedLimits(disk, metadata.current)
   const registry = await openCopyRegistry(options, metadata, onStop)
   let queueWrites = (): number => 0

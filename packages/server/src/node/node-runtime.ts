@@ -275,6 +275,7 @@ export class NodeRuntime implements NodeControl {
   }
 
   async forceBoot(forget?: NodeName): Promise<Result<void, ForceRefusal>> {
+    if (forget === undefined && this.#runner.service?.continueAlone() === true) return ok(undefined)
     const asked = await askForcedStart(this.#identity.now, forget, this.#forcedStartFiles())
     // A node that is waiting for the other members restarts, so that the forced start takes effect.
     const isWaiting = this.appState === 'booting' || this.appState === 'paused'

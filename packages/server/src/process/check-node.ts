@@ -165,7 +165,7 @@ async function withVhost({ app }: ImportPlace, name: VhostName): Promise<VhostNa
 
 async function clusterInMemory(config: Config, self: LocalMember): Promise<MetadataService> {
   const store = new MemoryRaftStore(NODE_TIMERS)
-  const lanes: ControlLanes = { listener: undefined, send() {}, setPeers() {}, ask() {} } // There is no other member.
+  const lanes: ControlLanes = { listener: undefined, send() {}, setPeers() {}, watchExits() {}, ask() {} } // There is no other member.
   const service = new MetadataService({
     self,
     store,

@@ -2,16 +2,12 @@
 import { type PlainTable, tableToPlain } from '@warren/codec'
 import {
   type BindingRecord,
-  DETACHED_COPY,
   hasSameOldPassword,
   type MetadataEvent,
+  NODE_RECORDS,
   type ParameterRecord,
   type PolicyRecord,
   type QueueRecord,
-  REPLACED_MEMBER,
-  SHOVEL_ID,
-  SHOVEL_PROGRESS,
-  UNREACHABLE_MEMBER,
   type UserRecord,
   VHOST_LIMITS,
 } from '@warren/model'
@@ -66,12 +62,7 @@ export function eventsOf(event: MetadataEvent): readonly BrokerEvent[] {
       return [['policy.cleared', { vhost: event.policy.vhost, name: event.policy.name }]]
     case 'parameterSet':
     case 'parameterCleared':
-      if (
-        [SHOVEL_ID, SHOVEL_PROGRESS, UNREACHABLE_MEMBER, REPLACED_MEMBER, DETACHED_COPY].includes(
-          event.parameter.component,
-        )
-      )
-        return []
+      if (NODE_RECORDS.has(event.parameter.component)) return []
       return [parameterEvent(event.parameter, event.kind === 'parameterSet' ? 'set' : 'cleared')]
     default:
       return []

@@ -245,13 +245,19 @@ export class SimNode {
    * durable.
    */
   crash(): void {
-    for (const node of this.group) node.#crash()
+    for (const node of this.group) node.#crash(true)
   }
 
-  #crash(): void {
+  /** Like `crash`, but the other nodes get no evidence of the exit (EXIT-1). */
+  losePower(): void {
+    for (const node of this.group) node.#crash(false)
+  }
+
+  #crash(closesConnections: boolean): void {
     if (!this.process.isAlive) return
     this.#world.note('crash', this.id)
     this.process.crash()
+    if (closesConnections) this.#options.control.exited(this.process)
     this.#disk = this.#world.chance(0.5) ? this.#disk.crash() : this.#disk.restart()
     this.repairDisk()
     this.#lanes.listener = undefined

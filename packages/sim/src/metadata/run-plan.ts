@@ -54,7 +54,8 @@ export function drawPlan(world: World): RunPlan {
 
 /** Whether a node in a cluster with this many disc nodes may continue without their majority. */
 export function mayGoAlone(handling: PartitionHandling, discNodes: number): boolean {
-  const effective = effectiveHandling(handling, discNodes)
+  // A node of a pair may continue alone with and without the capability.
+  const effective = effectiveHandling(handling, { discNodes, hasSafePairs: false })
   if (effective.kind === 'pauseIfAllDown') return effective.recover === 'autoheal'
   return effective.kind === 'autoheal'
 }

@@ -1,7 +1,8 @@
 /**
  * Simulates control lanes as TCP streams. Messages arrive in order while a stream lasts. A cut delays them until it
  * heals or the stream times out. A crash of either end breaks the stream and loses the messages in flight, and so does
- * a firewall that refuses connections.
+ * a firewall that refuses connections. The end of an application reaches the nodes that watch it, unless its machine has
+ * lost power. A cut delays that too, and a firewall suppresses it.
  */
 import type {
   Answer,
@@ -84,6 +85,15 @@ export class ControlFabric {
     return lanes?.isAlive ? lanes : undefined
   }
 
+  /** The process has exited, and its kernel closes its connections. */
+  exited(process: SimProcess): void {
+    for (const lanes of this.#endpoints.values()) if (lanes.identity.process === process) lanes.announceEnd()
+  }
+
+  get endpoints(): Iterable<SimControlLanes> {
+    return this.#endpoints.values()
+  }
+
   /** The process name at an address, alive or not. */
   nameAt(address: PeerAddress): string | undefined {
     return this.#endpoints.get(keyOf(address))?.identity.process.name
@@ -100,16 +110,27 @@ type Stream = {
 }
 
 export class SimControlLanes implements ControlLanes {
-  listener: ControlListener | undefined = undefined
   readonly identity: LaneIdentity
   readonly #fabric: ControlFabric
   readonly #life: number
   readonly #streams = new Map<NodeId, Stream>()
+  /** The watched peers, each with the other end of its idle connection. */
+  #watches = new Map<NodeId, SimControlLanes | undefined>()
+  #listener: ControlListener | undefined = undefined
 
   constructor(fabric: ControlFabric, identity: LaneIdentity) {
     this.#fabric = fabric
     this.identity = identity
     this.#life = identity.process.life
+  }
+
+  get listener(): ControlListener | undefined {
+    return this.#listener
+  }
+
+  set listener(listener: ControlListener | undefined) {
+    if (listener === undefined && this.isAlive) this.announceEnd()
+    this.#listener = listener
   }
 
   /** This process's part of a handshake. */
@@ -161,6 +182,27 @@ export class SimControlLanes implements ControlLanes {
       const stream: Stream = { peer, state: 'dialling', target: undefined, onTheWay: [], arrivesAtMs: 0 }
       this.#streams.set(peer.id, stream)
       this.#dial(stream)
+    }
+  }
+
+  watchExits(peers: readonly NodeId[]): void {
+    this.#watches = new Map(peers.map((id) => [id, this.#watches.get(id) ?? this.#streams.get(id)?.target]))
+  }
+
+  /** Ends the idle connections of the nodes that watch this one. */
+  announceEnd(): void {
+    const { world, network, endpoints } = this.#fabric
+    const { id, incarnation, process } = this.identity
+    for (const watcher of endpoints) {
+      const [from, to] = [process.name, watcher.identity.process.name]
+      const arrive = (): void => {
+        if (!watcher.isAlive || watcher.#watches.get(id) !== this) return
+        if (network.isCut(from, to)) return void world.schedule(STALL_POLL_MS, arrive)
+        watcher.#watches.set(id, undefined)
+        if (network.isRefusing(from, to) || network.isRefusing(to, from)) return
+        watcher.identity.process.run(() => watcher.listener?.onExitWatch?.(id, incarnation, 'ended'))
+      }
+      if (watcher.#watches.get(id) === this) world.schedule(network.delayMs() + network.distanceMs(from, to), arrive)
     }
   }
 
@@ -239,6 +281,7 @@ export class SimControlLanes implements ControlLanes {
       if (error !== undefined) return this.#dialFailed(stream, 'unreachable')
       stream.state = 'open'
       stream.target = target
+      if (this.#watches.has(stream.peer.id)) this.#watches.set(stream.peer.id, target)
       this.listener?.onConnected(stream.peer.id)
     })
   }

@@ -58,7 +58,7 @@ export class DivergedStreams {
     const diverged = new DivergedStreams(await data.subdirectory(DIRECTORY))
     await diverged.#load(crc32)
     const history = await readLostHistory(data)
-    if (history === undefined || uids.length === 0) return diverged
+    if (history === undefined || history.hasNotForked === true || uids.length === 0) return diverged
     const end = { lineage: history.lineage, index: history.appliedIndex ?? 0 }
     const lost = new Map(
       history.queues.map(({ uid, vhost, name, isUnchanged, limits, declaration }) => [

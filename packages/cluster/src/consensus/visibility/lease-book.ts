@@ -19,7 +19,7 @@ type Holder = {
 }
 
 /** The leader counts a lease as longer than its holder does, to allow for clock drift. */
-const MARGIN = 1.1
+export const MARGIN = 1.1
 
 export class LeaseBook {
   /** Until this time, any member may hold a lease from a previous leader (VISIBLE-3). */

@@ -25,6 +25,7 @@ function serving(...changes) {
     timers: time,
     tell,
     leases: { leaseMs: LEASE_MS, inheritedLeaseMs: LEASE_MS },
+    mayBeLeftBehind: () => false,
     deadlineMs: 5000,
   })
   const outcomes = []

@@ -32,7 +32,7 @@ import { reportsAppliedIndexes } from '../../formats/disabled-flags.ts'
 import type { AppliedMessage, VisibleMessage } from '../../interfaces/control.ts'
 import type { BarrierDone, Unavailable } from '../../interfaces/metadata-access.ts'
 import type { PeerSettings } from '../../peers/peer-settings.ts'
-import { LeaseBook, type Stamp } from './lease-book.ts'
+import { LeaseBook, MARGIN, type Stamp } from './lease-book.ts'
 
 /** The local replica. */
 interface LocalReplica {
@@ -55,6 +55,8 @@ interface VisibilityOptions {
   readonly tell: (node: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** How long a member may serve clients without a message from the leader. */
   readonly leases: LeaseLengths
+  /** Whether the other of two voters may continue without this node once its lease has ended (PAIR-1). */
+  readonly mayBeLeftBehind: () => boolean
   /** How long `whenVisible` tries. */
   readonly deadlineMs: number
 }
@@ -96,6 +98,10 @@ export class Visibility {
   #leaseUntilMs = Number.NEGATIVE_INFINITY
   /** The length of the last lease that a leader has granted to this node. */
   #grantedMs = Number.POSITIVE_INFINITY
+  /** Leases that start before this time have been given up. */
+  #releasedAtMs = Number.NEGATIVE_INFINITY
+  /** When this node last handled a Raft message of another voter under a leader. An earlier incarnation may have too. */
+  #supportedAtMs: number
   #visibleIndex = 0
   #reportedAtMs = Number.NEGATIVE_INFINITY
   /** Whether a client's change was applied in this turn. */
@@ -115,6 +121,7 @@ export class Visibility {
   constructor(options: VisibilityOptions) {
     this.#options = options
     this.#replica = options.replica
+    this.#supportedAtMs = options.clock.nowMs()
   }
 
   /** Called for each command that this node proposes. */
@@ -169,6 +176,23 @@ export class Visibility {
     return nowMs < this.#leaseUntilMs || !this.#isOn || this.#isIndispensable()
   }
 
+  /** Called after each Raft message. */
+  stepped(from: string): void {
+    const { leader, configuration } = this.#replica.node
+    if (leader !== undefined && configuration.voters.includes(from)) this.#supportedAtMs = this.#options.clock.nowMs()
+  }
+
+  /** For one of two voters: whether all leases have ended. Each needed an exchange between the two (VISIBLE-2). */
+  haveLeasesEnded(nowMs: number): boolean {
+    return nowMs - this.#supportedAtMs >= this.#options.leases.inheritedLeaseMs * MARGIN
+  }
+
+  /** Gives up this node's lease, and those that are on their way to it. */
+  release(): void {
+    this.#releasedAtMs = this.#options.clock.nowMs()
+    this.#leaseUntilMs = Number.NEGATIVE_INFINITY
+  }
+
   /** Whether the leader must assume that `node` serves clients, reachable or not. */
   isLeased(node: NodeId): boolean {
     return this.#leading?.isLeased(node, this.#options.clock.nowMs()) ?? true
@@ -182,7 +206,7 @@ export class Visibility {
   receive(from: NodeId, message: AppliedMessage | VisibleMessage): void {
     if (message.lineage !== this.#replica.lineage) return
     if (message.kind === 'seen') {
-      if (message.stampMs !== undefined) {
+      if (message.stampMs !== undefined && message.stampMs > this.#releasedAtMs) {
         this.#grantedMs = message.leaseMs ?? 0
         this.#leaseUntilMs = Math.max(this.#leaseUntilMs, message.stampMs + this.#grantedMs)
       }
@@ -335,12 +359,13 @@ export class Visibility {
 
   /**
    * Whether nothing can be committed without this node and it has applied everything. It then needs no lease to know
-   * that it is current, so each of two disc nodes keeps serving when the link between them is cut.
+   * that it is current, so the tie-breaker of two disc nodes keeps serving when the link between them is cut.
    */
   #isIndispensable(): boolean {
     const { node, appliedIndex, metadata, isWhole } = this.#replica
     const { voters, learners } = node.configuration
     if (!isWhole || voters.length > 2 || !voters.includes(this.#options.self.id)) return false
+    if (voters.length === 2 && this.#options.mayBeLeftBehind()) return false
     if (this.#leading !== undefined) return this.#leading.hasCaughtUp
     // The other node could make a third disc node a voter, and commit with that one.
     const mayGrow = learners.some((id) => mayBecomeVoter(metadata.member(id as NodeId)))
@@ -349,7 +374,7 @@ export class Visibility {
 }
 
 /** A standby member becomes a voter only after a switchover, which is an entry of its own. */
-function mayBecomeVoter(member: MemberRecord | undefined): boolean {
+export function mayBecomeVoter(member: MemberRecord | undefined): boolean {
   return member === undefined || (member.role === 'disc' && !member.isStandby)
 }
 

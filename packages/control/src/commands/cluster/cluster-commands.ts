@@ -1,6 +1,6 @@
 /** The commands on the cluster's status, feature flags, members, Erlang cookie and definitions. */
-import { effectiveHandling } from '@warren/cluster'
-import { isMemberAbsent, type MemberRecord, onlineGroupCount } from '@warren/model'
+import { effectiveHandling, shapeOf } from '@warren/cluster'
+import { isMemberAbsent, type MemberRecord, onlineGroupCount, pairArbiter } from '@warren/model'
 import {
   type ActionInput,
   actionErrorText,
@@ -93,7 +93,7 @@ async function clusterStatus(context: AppContext): Promise<ControlReply> {
     ...salvageFacts(snapshots),
     ram_nodes: namesOf(members.filter((member) => member.role === 'ram')),
     running_nodes: namesOf(running),
-    ...pairFacts(context, members),
+    ...pairFacts(context),
     ...siteFacts(context),
     versions: byNode(groups, versionFacts),
     ...(warnings.length > 0 ? { warnings } : {}),
@@ -142,11 +142,13 @@ function salvageFacts(snapshots: readonly NodeSnapshot[]): Record<string, Json> 
   return withSalvage.length === 0 ? {} : { kept_aside: byNode(withSalvage, (node) => node.keptAside) }
 }
 
-/** RabbitMQ does not have this field. It is present only for two disc nodes that each continue without the other. */
-function pairFacts({ node }: AppContext, members: readonly MemberRecord[]): Record<string, Json> {
-  const discNodes = members.filter((member) => member.role === 'disc').length
-  const { kind } = effectiveHandling(node.settings.partitionHandling, discNodes)
-  return discNodes === 2 && kind === 'autoheal' ? { serves_both_sides_of_partition: true } : {}
+/** RabbitMQ does not have these fields. They say which of two disc nodes continues in a partition. */
+function pairFacts({ node, app }: AppContext): Record<string, Json> {
+  const shape = shapeOf(app.metadata)
+  const { kind } = effectiveHandling(node.settings.partitionHandling, shape)
+  if (shape.discNodes === 2 && kind === 'autoheal') return { serves_both_sides_of_partition: true }
+  const arbiter = pairArbiter(app.metadata)
+  return arbiter === undefined ? {} : { [arbiter.role === 'ram' ? 'witness' : 'tie_breaker']: arbiter.name }
 }
 
 /** RabbitMQ does not have this field. It is present only with a standby site, whose nodes the other fields omit. */

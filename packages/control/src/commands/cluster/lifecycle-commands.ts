@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { assertNever, type NodeName, parseNodeName, withoutPort } from '@warren/kernel'
 import {
-  DETACHED_COPY,
   EVENT_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
   isReservedName,
@@ -11,11 +10,8 @@ import {
   LOG_EXCHANGE_PARAMETER,
   type MemberRole,
   type Metadata,
+  NODE_RECORDS,
   nodeGroupOf,
-  REPLACED_MEMBER,
-  SHOVEL_ID,
-  SHOVEL_PROGRESS,
-  UNREACHABLE_MEMBER,
 } from '@warren/model'
 import {
   type ChangeRoleRefusal,
@@ -82,15 +78,11 @@ const RESET_ADVICE = "run 'stop_app', 'reset', 'join_cluster' and 'start_app'."
 
 /** The parameters that the broker writes for itself. Bindings to the event exchange do count as data. */
 const NOT_DATA: ReadonlySet<string> = new Set([
-  DETACHED_COPY,
   EVENT_EXCHANGE_PARAMETER,
   LOG_EXCHANGE_PARAMETER,
   IMPORTED_DEFINITIONS,
   LAST_BACKUP,
-  REPLACED_MEMBER,
-  SHOVEL_ID,
-  SHOVEL_PROGRESS,
-  UNREACHABLE_MEMBER,
+  ...NODE_RECORDS,
 ])
 
 const ROLES: ReadonlyMap<string, MemberRole> = new Map([

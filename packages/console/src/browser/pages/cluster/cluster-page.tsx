@@ -154,7 +154,7 @@ export function ClusterPage(): JSX.Element {
 }
 
 /** These findings apply while all nodes are healthy, so nothing else on the page would show them. */
-const WEAKER_GUARANTEES: readonly ListedFinding['type'][] = ['too_few_disc_nodes', 'upgrade_unfinished']
+const WEAKER_GUARANTEES: readonly ListedFinding['type'][] = ['too_few_disc_nodes', 'no_witness', 'upgrade_unfinished']
 
 function Members({ facts }: { readonly facts: ClusterFacts }): JSX.Element {
   const { tone, text } = clusterSummary(facts)

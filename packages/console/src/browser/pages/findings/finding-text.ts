@@ -258,7 +258,11 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
   too_few_disc_nodes: ({ disc_nodes: count, ram_nodes: nodes }) => ({
     title: `only ${counted(number(count), 'disc node')}, so the cluster lacks the guarantees of three nodes`,
-    advice: `${count === 1 ? 'No queue fails over while the disc node is down.' : 'By default both sides of a partition keep serving, so messages can be repeated or lost.'} Ram nodes have no vote: ${names(nodes)}. Add disc nodes, or move the queues off a ram node and run “ctl change_cluster_node_type disc”.`,
+    advice: `${count === 1 ? 'No queue fails over while the disc node is down.' : 'With the present partition handling, a failure stops both disc nodes or lets both sides of a partition serve.'} Ram nodes have no vote: ${names(nodes)}. Add disc nodes, or move the queues off a ram node and run “ctl change_cluster_node_type disc”.`,
+  }),
+  no_witness: ({ tie_breaker: node }) => ({
+    title: `two disc nodes without a witness, of which ${String(node)} is the tie-breaker`,
+    advice: `If ${String(node)} freezes or loses power, the other node pauses until you run “ctl force_boot” on it. With a third node on another machine, even a small ram node, either disc node continues by itself.`,
   }),
   upgrade_unfinished: ({ disabled_flags: flags, older_nodes: nodes }) => ({
     title: `the upgrade is unfinished, with ${counted(list(flags).length, 'feature flag')} disabled`,

@@ -1,0 +1,93 @@
+/**
+ * The part of partition handling for one or two disc nodes (pair-rules.ts). It watches the disc nodes for an exit, and on
+ * the Raft leader it keeps the roles in the metadata current.
+ */
+import type { NodeId } from '@warren/kernel'
+import {
+  arbiterOf,
+  arbiterRecord,
+  type Command,
+  discMembers,
+  dueArbiter,
+  unreachedRamNodes,
+  unreachedRecord,
+} from '@warren/model'
+import type { ClusterHost } from '../../host/cluster-host.ts'
+import type { ProposeDone } from '../../interfaces/metadata-access.ts'
+import { effectiveHandling, type PartitionHandling, shapeOf } from '../partition-handling.ts'
+import { PairTakeover } from './pair-takeover.ts'
+import { UnreachedRamNodes } from './unreached-ram-nodes.ts'
+
+export class PairMonitor {
+  readonly takeover: PairTakeover
+  readonly #host: ClusterHost
+  readonly #handling: PartitionHandling
+  readonly #unreached: UnreachedRamNodes
+  #watched = ''
+  #isProposing = false
+
+  /** `isCutOff` is true only for a node that has announced itself. */
+  constructor(host: ClusterHost, handling: PartitionHandling, isCutOff: () => boolean) {
+    this.#host = host
+    this.#handling = handling
+    this.#unreached = new UnreachedRamNodes(host)
+    const isDue = (): boolean =>
+      isCutOff() && this.applies && host.ownVitals().isRunning && !host.promotions.isOutranked
+    this.takeover = new PairTakeover(host, isDue)
+  }
+
+  get applies(): boolean {
+    return effectiveHandling(this.#handling, shapeOf(this.#host.metadata)).kind === 'pair'
+  }
+
+  /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
+  get mayBeLeftBehind(): boolean {
+    const arbiter = arbiterOf(this.#host.metadata)
+    return arbiter === undefined ? this.applies : arbiter !== this.#host.self.id
+  }
+
+  /** The nodes of which a majority can continue without this one. */
+  deciders(): readonly NodeId[] {
+    const voters = this.#host.node.configuration.voters as readonly NodeId[]
+    const arbiter = voters.length === 2 ? arbiterOf(this.#host.metadata) : undefined
+    if (arbiter === undefined) return voters
+    return voters.includes(arbiter) ? [arbiter] : [...voters, arbiter]
+  }
+
+  /** PAIR-7. */
+  guardRevocation(command: Command, done: ProposeDone): ProposeDone {
+    const guarded = this.#unreached.guard(command, done)
+    return guarded === done || this.applies ? guarded : done
+  }
+
+  tick(): void {
+    const { self, node, metadata, lanes, isStandby } = this.#host
+    const { applies } = this
+    const others = applies && !isStandby(self.id) ? discMembers(metadata).filter(({ id }) => id !== self.id) : []
+    const watched = others.map(({ id }) => id)
+    if (watched.join() !== this.#watched) lanes.watchExits(watched)
+    this.#watched = watched.join()
+
+    const unreached = this.#unreached.list().map(({ id }) => id)
+    // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
+    if (this.takeover.hasOpenClaim && this.#host.hasLeader())
+      this.#propose(unreachedRecord(unreachedRamNodes(metadata)))
+    // Until it has applied an entry of its own term, a leader may lack changes of the members.
+    const isCaughtUp =
+      node.role === 'leader' && node.termAt(node.commitIndex) === node.term && !this.#host.isReplaying()
+    if (!isCaughtUp) return
+
+    const arbiter = applies ? dueArbiter(metadata) : undefined
+    if (arbiter !== arbiterOf(metadata)) this.#propose(arbiterRecord(arbiter))
+    else if (applies && unreached.join() !== unreachedRamNodes(metadata).join())
+      this.#propose(unreachedRecord(unreached))
+  }
+
+  #propose(command: Command): void {
+    if (this.#isProposing) return
+    this.#isProposing = true
+    this.#host.propose(command, () => {
+      this.#isProposing = false
+    })
+  }
+}

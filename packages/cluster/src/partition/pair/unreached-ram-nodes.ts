@@ -1,0 +1,75 @@
+/**
+ * Tracks the ram nodes that may still be serving clients alone, with the users and permissions that they had when the
+ * last disc node exited (PAIR-6).
+ *
+ * PAIR-7 A disc node confirms no revocation of access until it has reached those nodes, or they have been forgotten. The
+ * change is applied nevertheless. A ram node stops serving alone as soon as it receives a heartbeat of the new incarnation.
+ */
+import { fail, type NodeId } from '@warren/kernel'
+import { type Command, type MemberRecord, type Metadata, unreachedRamNodes } from '@warren/model'
+import type { ClusterHost } from '../../host/cluster-host.ts'
+import type { ProposeDone } from '../../interfaces/metadata-access.ts'
+import { isLinked } from './pair-views.ts'
+
+export class UnreachedRamNodes {
+  readonly #host: ClusterHost
+  readonly #reached = new Set<NodeId>()
+  /** A repeated revocation changes nothing, but must not be confirmed either. */
+  #hasUnconfirmed = false
+
+  constructor(host: ClusterHost) {
+    this.#host = host
+  }
+
+  /** Must also be called at each tick, to notice the nodes that are reachable only for a while. */
+  list(): readonly MemberRecord[] {
+    const host = this.#host
+    const { self, metadata } = host
+    if (self.role !== 'disc') return []
+    const unreached: MemberRecord[] = []
+    for (const member of metadata.members()) {
+      // An additional node of a node group ends with its first node.
+      if (member.role !== 'ram' || member.firstNode !== undefined || this.#reached.has(member.id)) continue
+      if (isLinked(host, member.id)) this.#reached.add(member.id)
+      else if (member.running || unreachedRamNodes(metadata).includes(member.id)) unreached.push(member)
+    }
+    return unreached
+  }
+
+  /** Returns the callback with which `command` is to be proposed. */
+  guard(command: Command, done: ProposeDone): ProposeDone {
+    if (!mayRevoke(command) || this.list().length === 0) return done
+    if (!this.#hasUnconfirmed && !revokes(this.#host.metadata, command)) return done
+    return (outcome) => {
+      const names = this.list().map(({ name }) => name)
+      if (!outcome.ok || names.length === 0) return done(outcome)
+      this.#hasUnconfirmed = true
+      const text = `the change was applied, but ${names.join(' and ')} may still serve clients without it: start or reconnect each such ram node, or stop it and run forget_cluster_node`
+      done(fail({ kind: 'unavailable', text }))
+    }
+  }
+}
+
+const REVOKING: ReadonlySet<Command['kind']> = new Set([
+  'deleteUser',
+  'changePassword',
+  'endPasswordOverlap',
+  'setUserTags',
+  'setPermissions',
+  'clearPermissions',
+  'setTopicPermissions',
+  'clearTopicPermissions',
+  'deleteVhost',
+])
+
+function mayRevoke({ kind }: Command): boolean {
+  return REVOKING.has(kind)
+}
+
+/** False for a command that changes nothing, or only grants access. */
+function revokes(metadata: Metadata, command: Command): boolean {
+  if (metadata.evaluate(command) !== undefined) return false
+  if (command.kind === 'setPermissions') return metadata.permission(command.user, command.vhost) !== undefined
+  if (command.kind !== 'setUserTags') return true
+  return metadata.user(command.name)?.tags.some((tag) => !command.tags.includes(tag)) === true
+}
