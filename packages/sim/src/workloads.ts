@@ -13,6 +13,7 @@ import { MetadataRun } from './metadata/metadata-run.ts'
 import { MirrorRun } from './mirror/mirror-run.ts'
 import { MqttMergeRun } from './mqtt/mqtt-merge-run.ts'
 import { MqttRun } from './mqtt/mqtt-run.ts'
+import { PairRun } from './pair/pair-run.ts'
 import { FIRST_SLICED_SEED } from './process/sliced-commands.ts'
 import { RaftRun } from './raft/raft-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
@@ -114,6 +115,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
   disks: (seed, traceEvents) => new DiskRun(seed, traceEvents),
   service: (seed, traceEvents) => new ServiceRun(seed, traceEvents),
   stalls: (seed, traceEvents) => ({ mode: 'stalls', run: () => new StallRun(seed, traceEvents).run() }),
+  pair: (seed, traceEvents) => ({ mode: 'pair', run: () => new PairRun(seed, traceEvents).run() }),
   standby: (seed, traceEvents) => ({ mode: 'standby', run: () => new StandbyRun(seed, traceEvents).run() }),
   sliced: inTurn(SLICED_KINDS, FIRST_SLICED_SEED),
   groups: inTurn(GROUPED_KINDS, FIRST_GROUPED_SEED),

@@ -37,6 +37,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('upgrade', 'packages/model/src/apply/node.ts', {
     'an-upgraded-member-keeps-its-old-flags': ['featureFlags: command.featureFlags ?? [],', ''],
   }),
+  ...onlyIn('pair', 'packages/cluster/src/partition/pair/pair-rules.ts', {
+    'both-sides-continue': [" || view.arbiters.some(({ kind }) => kind === 'nobody')", '', 'PAIR-2'],
+    'a-ram-node-serves-when-cut-off': ["? 'serve' : 'pause'", "? 'serve' : 'serve'", 'PAIR-6'],
+  }),
   ...WAIT_RULE_FAULTS,
   ...SHAPE_RULE_FAULTS,
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
