@@ -24,7 +24,7 @@ export function otherVoter(host: ClusterHost): MemberRecord | undefined {
   return metadata.member(voters.find((id) => id !== self.id) as NodeId) // One of the two is not this node.
 }
 
-export function isLinked(host: ClusterHost, node: NodeId): boolean {
+function isLinked(host: ClusterHost, node: NodeId): boolean {
   return host.canReach(node) && host.reachableFrom(node).includes(host.self.id)
 }
 

@@ -286,6 +286,15 @@ describe('one disc node and a ram node', () => {
     expect(a.commit({ kind: 'deleteVhost', name: 'new' }).ok).toBe(true)
   })
 
+  test('PAIR-7: the heartbeats of a ram node that receives nothing do not count as reaching it', () => {
+    const { cluster, a, r } = withRamNode()
+    a.crash()
+    cluster.network.loses = (from) => from === a.id
+    cluster.network.refuse(a.id, r.id)
+    a.start()
+    expect(a.commit(deleteGuest).ok).toBe(false)
+  })
+
   test('a ram node that was stopped first does not hold up a revocation', () => {
     const { a, r } = withRamNode()
     r.stop()

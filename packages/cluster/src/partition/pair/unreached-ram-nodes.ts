@@ -9,11 +9,12 @@ import { fail, type NodeId } from '@warren/kernel'
 import { type Command, type MemberRecord, type Metadata, unreachedRamNodes } from '@warren/model'
 import type { ClusterHost } from '../../host/cluster-host.ts'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
-import { isLinked } from './pair-views.ts'
+import { POSITION } from '../../protocol/partition-messages.ts'
 
 export class UnreachedRamNodes {
   readonly #host: ClusterHost
   readonly #reached = new Set<NodeId>()
+  readonly #asked = new Set<NodeId>()
   /** A repeated revocation changes nothing, but must not be confirmed either. */
   #hasUnconfirmed = false
 
@@ -21,19 +22,21 @@ export class UnreachedRamNodes {
     this.#host = host
   }
 
-  /** Must also be called at each tick, to notice the nodes that are reachable only for a while. */
-  list(): readonly MemberRecord[] {
-    const host = this.#host
-    const { self, metadata } = host
-    if (self.role !== 'disc') return []
-    const unreached: MemberRecord[] = []
-    for (const member of metadata.members()) {
-      // An additional node of a node group ends with its first node.
-      if (member.role !== 'ram' || member.firstNode !== undefined || this.#reached.has(member.id)) continue
-      if (isLinked(host, member.id)) this.#reached.add(member.id)
-      else if (member.running || unreachedRamNodes(metadata).includes(member.id)) unreached.push(member)
+  /** Only a response shows that a node knows of this incarnation. Its heartbeats may still describe the previous one. */
+  tick(): void {
+    for (const { id } of this.#candidates()) {
+      if (!this.#host.canReach(id) || this.#asked.has(id)) continue
+      this.#asked.add(id)
+      this.#host.query(id, POSITION, undefined, (position) => {
+        this.#asked.delete(id)
+        if (position !== undefined) this.#reached.add(id)
+      })
     }
-    return unreached
+  }
+
+  list(): readonly MemberRecord[] {
+    const { metadata } = this.#host
+    return this.#candidates().filter(({ id, running }) => running || unreachedRamNodes(metadata).includes(id))
   }
 
   /** Returns the callback with which `command` is to be proposed. */
@@ -47,6 +50,15 @@ export class UnreachedRamNodes {
       const text = `the change was applied, but ${names.join(' and ')} may still serve clients without it: start or reconnect each such ram node, or stop it and run forget_cluster_node`
       done(fail({ kind: 'unavailable', text }))
     }
+  }
+
+  /** An additional node of a node group does not count, because it ends with its first node. */
+  #candidates(): readonly MemberRecord[] {
+    const { self, metadata } = this.#host
+    if (self.role !== 'disc') return []
+    return [...metadata.members()].filter(
+      ({ id, role, firstNode }) => role === 'ram' && firstNode === undefined && !this.#reached.has(id),
+    )
   }
 }
 
