@@ -22,5 +22,5 @@ async function partitions(context: TestContext, nodes: number, cuts: readonly Cu
 test('of three nodes the one that is cut off pauses, the others go on, and all agree once it is back', (context) =>
   partitions(context, 3, ['isolate']))
 
-test('of two nodes each goes on alone, after a crash and when they are cut apart, and both agree afterwards', (context) =>
+test('of two nodes the survivor of a crash continues, in a partition only the tie-breaker, and both agree afterwards', (context) =>
   partitions(context, 2, ['crash', 'split']))

@@ -27,10 +27,16 @@ export function upgradeCommands(): readonly string[] {
 
 /** Publishes with confirms to every queue and consumes, through one node at a time. */
 export class Load {
-  readonly confirmed = new Map<string, string[]>([...QUEUES, ...BACKLOGS].map((queue) => [queue, []]))
+  readonly confirmed: ReadonlyMap<string, string[]>
   readonly received = new Set<string>()
   readonly failures: string[] = []
+  readonly #queues: readonly string[]
   #serial = 0
+
+  constructor(queues = QUEUES, backlogs = BACKLOGS) {
+    this.#queues = queues
+    this.confirmed = new Map([...queues, ...backlogs].map((queue) => [queue, []]))
+  }
 
   /** Keeps the load running through `node` for as long as `work` takes. */
   async during(node: LocalNode, work: () => Promise<void>): Promise<void> {
@@ -38,7 +44,7 @@ export class Load {
     connection.on('error', (error: Error) => this.failures.push(error.message))
     const channel = await connection.createConfirmChannel()
     channel.on('error', (error: Error) => this.failures.push(error.message))
-    for (const queue of QUEUES) await this.#consume(channel, queue)
+    for (const queue of this.#queues) await this.#consume(channel, queue)
     let isOver = false
     const publishing = (async () => {
       for (; !isOver && this.failures.length === 0; await sleep(PACE_MS))
@@ -52,7 +58,7 @@ export class Load {
     }
     expect(this.failures).toEqual([])
     const isConsumed = (): boolean =>
-      QUEUES.every((queue) => this.confirmed.get(queue)?.every((id) => this.received.has(id)))
+      this.#queues.every((queue) => this.confirmed.get(queue)?.every((id) => this.received.has(id)))
     await until('every confirmed message is delivered', isConsumed, WAIT_MS)
     await connection.close()
   }

@@ -1,8 +1,11 @@
 // What becomes of messages on the losing side of a partition, and what a ram node does when no disc node is left to remember anything.
 
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { clusterStatus, type LocalNode, type ProcessCluster, startCluster, until } from '@warren/testkit/nodes'
 import amqp from 'amqplib'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 
 const ONE = 'rabbit1@localhost'
 const TWO = 'rabbit2@localhost'
@@ -36,7 +39,11 @@ function runsAlone(node: LocalNode, name: string): Promise<void> {
 }
 
 test('what only the losing side has declared, deleted and confirmed is so in the whole cluster', async () => {
-  cluster = await startCluster(2, { joined: true })
+  const folder = mkdtempSync(join(tmpdir(), 'autoheal-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const file = join(folder, 'warren.conf')
+  writeFileSync(file, 'cluster_partition_handling = autoheal\n')
+  cluster = await startCluster(2, { joined: true, flags: ['--config', file] })
   const [one, two] = [cluster.node(1), cluster.node(2)]
   await fill(two, 'shared', 'before')
   await fill(two, 'deleted on two', 'before')

@@ -130,3 +130,11 @@ test('a pair that serves both sides of a partition says so after the sections of
   expect(text.slice(before.length)).toMatch(/^\nTwo-node cluster\n\n.*both keep serving clients/)
   expect(clusterStatusTerm(pair), 'the Erlang term').toBe(clusterStatusTerm(FACTS))
 })
+
+test.each([
+  ['tie_breaker', 'Tie-breaker'],
+  ['witness', 'Witness'],
+])('the %s of a pair is named before the lists of nodes', (field, label) => {
+  const [basics] = clusterStatusText({ ...FACTS, [field]: 'rabbit@x' }, { isTerminal: false }).split('Disk Nodes')
+  expect(basics).toContain(`${label}: rabbit@x`)
+})

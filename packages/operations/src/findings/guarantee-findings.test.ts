@@ -1,6 +1,7 @@
-import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { arbiterRecord, dueArbiter, FEATURE_FLAG_NAMES } from '@warren/model'
 import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
+import { setTieBreaker } from '../cluster/cluster-settings.ts'
 import { guaranteeFindings } from './local-findings.ts'
 import { muteFinding } from './mute-finding.ts'
 import { mutedTest } from './mutes.ts'
@@ -40,4 +41,28 @@ test("a finding about the cluster is muted by the cluster's name", async () => {
 
   await mute('test')
   expect(guaranteeFindings(cluster.metadata).map(mutedTest(cluster.metadata))).toEqual([true])
+})
+
+test('a pair has a finding that names its tie-breaker until it has a witness', async () => {
+  const cluster = new OperatorCluster('ab')
+  const recordArbiter = () => cluster.apply(arbiterRecord(dueArbiter(cluster.metadata)))
+  await cluster.run(setTieBreaker, { node: 'rabbit@b' })
+  recordArbiter()
+  expect(guaranteeFindings(cluster.metadata)).toMatchObject([
+    { type: 'no_witness', facts: { tie_breaker: 'rabbit@b' } },
+  ])
+
+  cluster.join('r', { role: 'ram' })
+  recordArbiter()
+  expect(factsOf(cluster)).toEqual([])
+})
+
+test.each([
+  ['rabbit@r', {}, 'invalid'],
+  ['rabbit@unknown', {}, 'invalid'],
+  ['rabbit@a', { disabledFlag: FLAG }, 'featureFlagDisabled'],
+])('%s cannot become the tie-breaker with %j', async (node, options, kind) => {
+  const cluster = new OperatorCluster('ab', options)
+  cluster.join('r', { role: 'ram' })
+  expect((await cluster.run(setTieBreaker, { node })).error).toMatchObject({ kind })
 })

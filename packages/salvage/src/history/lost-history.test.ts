@@ -2,7 +2,14 @@ import { MemoryDisk } from '@warren/fakes'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { expect, test } from 'vitest'
-import { forgetHistory, type LostHistory, readLostHistory, rememberHistory, writeHistory } from './lost-history.ts'
+import {
+  forgetHistory,
+  type LostHistory,
+  noteUnforkedHistory,
+  readLostHistory,
+  rememberHistory,
+  writeHistory,
+} from './lost-history.ts'
 
 const HISTORY: LostHistory = {
   lineage: 4 as Lineage,
@@ -135,4 +142,18 @@ test('a node without metadata remembers the sites as it last knew them', async (
   await rememberHistory(disk, { self: 'self', lineage: 4, incarnation: 1, metadata: undefined, sites })
 
   expect(await readLostHistory(disk)).toMatchObject(sites)
+})
+
+test.each([
+  ['every later lineage is exclusive', [{ lineage: 4 }, { lineage: 5, isExclusive: true }], {}, true],
+  ['a later lineage was forced', [{ lineage: 4 }, { lineage: 5, isExclusive: true }, { lineage: 6 }], {}, undefined],
+  ['the node has continued too', [{ lineage: 5, isExclusive: true }], {}, undefined],
+  ['the lineage is the same', [{ lineage: 4, isExclusive: true }], {}, undefined],
+  ['the logs have diverged', [{ lineage: 4 }, { lineage: 5, isExclusive: true }], { divergedAt: 9 }, undefined],
+  ['the cluster has forked since the last start', [{ lineage: 6 }], { hasNotForked: true }, undefined],
+])('PLAN-9: whether a history has forked, if %s', async (_case, lineages, fields, expected) => {
+  const disk = new MemoryDisk()
+  await writeHistory(disk, { ...HISTORY, ...fields })
+  await noteUnforkedHistory(disk, { lineages })
+  expect((await readLostHistory(disk))?.hasNotForked).toBe(expected)
 })

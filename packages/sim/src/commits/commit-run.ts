@@ -74,7 +74,6 @@ export class CommitRun {
     this.plan = drawCommitPlan(world)
     const pairSettings = {
       ...AUTOHEAL_SETTINGS,
-      partitionHandling: { kind: 'auto' },
       mayMixPartitionHandling: true,
     } as const
     this.#cluster = new SimCluster(world, this.plan.layout === 'pair' ? pairSettings : DEFAULT_SETTINGS)

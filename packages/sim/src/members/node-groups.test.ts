@@ -1,4 +1,5 @@
 /** Machines with two nodes each: a and aa, b and bb, and so on. */
+import { tieBreakerRecord } from '@warren/model'
 import { expect, test } from 'vitest'
 import { AmqpClient } from '../clients/amqp-client.ts'
 import { MqttSites } from '../clients/mqtt-link.ts'
@@ -76,7 +77,7 @@ test.each([
   const machines = await new Machines().form(2)
   const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
   const policy = { vhost: '/', name: 'ha', pattern: '^ha', applyTo: 'queues', priority: 0, definition }
-  await machines.cluster.commit([{ kind: 'setPolicy', ...policy }])
+  await machines.cluster.commit([{ kind: 'setPolicy', ...policy }, tieBreakerRecord(machines.node(own).identity.name)])
   for (const name of ['ha1', 'ha2']) await machines.declare(name, other)
   await machines.declare('transient', own.repeat(2), { durable: false })
   const publish = await machines.publisher(own.repeat(2))

@@ -14,7 +14,7 @@
 import type { PartitionHandling } from '@warren/cluster'
 import { plainToTable } from '@warren/codec'
 import { present, type QueueName, type VhostName } from '@warren/kernel'
-import { hasCapability, type QueueRecord } from '@warren/model'
+import { hasCapability, type QueueRecord, tieBreakerRecord } from '@warren/model'
 import { type NodeSettings, unreachableTimeoutMs } from '../cluster/node-options.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -55,7 +55,7 @@ export class StallRun {
     const world = new World(seed, traceEvents)
     this.#world = world
     this.#size = world.pick([2, 2, 3, 3, 4, 5]) ?? 3
-    const kinds = this.#size === 2 ? (['auto'] as const) : (['auto', 'autoheal', 'ignore'] as const)
+    const kinds = this.#size === 2 ? (['auto', 'autoheal'] as const) : (['auto', 'autoheal', 'ignore'] as const)
     const partitionHandling: PartitionHandling = { kind: world.pick(kinds) ?? 'auto' }
     this.#settings = { ...DEFAULT_SETTINGS, partitionHandling, hasOneHistory: false }
     this.#cluster = new SimCluster(world, this.#settings)
@@ -87,6 +87,7 @@ export class StallRun {
     const nodes = [...this.#cluster.nodes.values()]
     const victim = present(this.#world.pick(nodes))
     const other = present(this.#world.pick(nodes.filter((node) => node !== victim)))
+    if (this.#size === 2) await this.#cluster.commit([tieBreakerRecord(other.identity.name)])
     const queues = [
       { queue: `durable-${number}`, durable: true },
       { queue: `transient-${number}`, durable: false },

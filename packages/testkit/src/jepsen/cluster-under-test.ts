@@ -31,6 +31,8 @@ export interface ClusterUnderTest {
   node(number: number): NodeUnderTest
   /** Mirrors the queues whose names begin with `prefix` on all nodes, with automatic synchronisation. */
   mirror(prefix: string): Promise<void>
+  /** Lets this node of a pair continue if the other one fails silently, where the system needs that choice. */
+  setTieBreaker?(number: number): Promise<void>
   /** From now on exactly the directions of this cut drop their packets. */
   cut(cut: Cut): Promise<void>
   /** Restores all links. */

@@ -69,6 +69,7 @@ async function failOver(
   victim: number,
 ): Promise<Omit<Failover, 'system'>> {
   const leader = await inSync(cluster)
+  if (failure === 'vanish') await cluster.setTieBreaker?.(3 - victim)
   const watch = new FailoverClients(cluster.node(3 - victim))
   try {
     await watch.start()

@@ -50,7 +50,7 @@ export function chooseFault(kind: FaultKind, options: { mode: Mode; nodes: numbe
     case 'freeze': {
       const victim = 1 + random.below(nodes)
       const text = `${victim} is ${kind === 'kill' ? 'killed' : 'frozen'}`
-      return { ...downFault(kind, text, all, [victim]), serving: serving(options, downCut(victim, all)) }
+      return { ...downFault(kind, text, all, [victim]), serving: serving(options, downCut(kind, victim, all)) }
     }
     case 'whole-kill':
       return { ...downFault(kind, 'all are killed', all, all), serving: [] }
@@ -114,9 +114,9 @@ function cutFault(kind: FaultKind, cut: Cut, options: { mode: Mode; nodes: numbe
   return { kind, cut, text: cut.text, killed: [], frozen: [], serving: serving(options, cut) }
 }
 
-/** The other nodes react in the same way to a node that is isolated and to one that is down. */
-function downCut(victim: number, all: readonly number[]): Cut {
-  return { ...split('isolate', [[victim], all.filter((node) => node !== victim)]), victim }
+/** The other nodes react in the same way to a node that is isolated and to one that is frozen. */
+function downCut(kind: 'kill' | 'freeze', victim: number, all: readonly number[]): Cut {
+  return { ...split(kind === 'kill' ? 'crash' : 'isolate', [[victim], all.filter((node) => node !== victim)]), victim }
 }
 
 function serving({ mode, nodes }: { mode: Mode; nodes: number }, cut: Cut): number[] | undefined {

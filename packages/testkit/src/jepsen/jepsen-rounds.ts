@@ -121,7 +121,7 @@ export async function jepsenRounds(options: JepsenOptions): Promise<JepsenResult
           nodes: cluster.nodes,
           seed,
           hasMergedSince: (timeMs, assumesSplit) =>
-            canFork(mode, nodes) &&
+            canFork(mode) &&
             (cluster.hasMergedSince(timeMs) ||
               (assumesSplit && cluster.hasLostNodeSince(timeMs, 1000 * ticktimeSeconds))),
           mirroredPrefix: PREFIX,
@@ -228,7 +228,7 @@ class JepsenRun {
   ): Promise<Pick<JepsenRound, 'faults' | 'wholeMs' | 'servesMs' | 'attended'>> {
     if ((await this.#serves(SERVES_MS)) === undefined) violations.push('the load does not get going')
     await pause(this.#random.below(EXTRA_PAUSE_MS_MAX))
-    const { system, mode, nodes } = this.#options
+    const { system, mode } = this.#options
     const isFreeze = system === 'warren' && this.#kindOf(round) === 'freeze'
     const filled = isFreeze ? await fillUnreplicatedQueues(this.#cluster.nodes, round) : []
     const faults = [await this.#fault(round)]
@@ -239,15 +239,15 @@ class JepsenRun {
     const recovery = await this.#recover(violations)
     const losses = await transientLosses(filled)
     // After two freezes in a row, two sides may each have continued alone. The losing side then restarts.
-    if (faults.length === 1 || !canFork(mode, nodes)) violations.push(...losses)
+    if (faults.length === 1 || !canFork(mode)) violations.push(...losses)
     return { faults, ...recovery }
   }
 
   /** Only an unreachable node, or the republishing after a merge, may repeat a message without `redelivered`. */
   #mustMarkRedeliveries(faults: JepsenRound['faults']): boolean {
-    const { system, mode, nodes } = this.#options
+    const { system, mode } = this.#options
     const areKills = faults.every(({ kind }) => kind === 'kill' || kind === 'whole-kill')
-    return system === 'warren' && areKills && !canFork(mode, nodes)
+    return system === 'warren' && areKills && !canFork(mode)
   }
 
   #kindOf(round: number): FaultKind {

@@ -71,6 +71,11 @@ export class WarrenUnderTest implements ClusterUnderTest {
     return this.#cluster.node(number)
   }
 
+  async setTieBreaker(number: number): Promise<void> {
+    const node = this.node(number)
+    await node.mustCtl('set_tie_breaker', node.name)
+  }
+
   async mirror(prefix: string): Promise<void> {
     const definition = JSON.stringify({ 'ha-mode': 'all', 'ha-sync-mode': 'automatic' })
     const answer = await this.node(1).control('set_policy', ['mirrored', `^${prefix}`, definition])

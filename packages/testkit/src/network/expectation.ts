@@ -27,6 +27,8 @@ export type Reaction =
 
 /** The only node of `pause_if_all_down.nodes`. */
 const LISTED = 1
+/** The older node of a pair. */
+const TIE_BREAKER = 1
 const GOES_ON: readonly Reaction[] = ['serves']
 const PAUSES: readonly Reaction[] = ['paused']
 /** A node without a majority keeps its listener open and may serve messages, but no definition changes. */
@@ -41,10 +43,9 @@ export function settingsOf(mode: Mode, nodeName: (number: number) => string): re
 }
 
 /** Whether two sides can both continue, so that one of them later loses its changes. */
-export function canFork(mode: Mode, nodes: number): boolean {
+export function canFork(mode: Mode): boolean {
   switch (mode) {
     case 'auto':
-      return nodes < 3
     case 'pause_minority':
     case 'ignore':
     case 'pause_if_all_down-ignore':
@@ -66,16 +67,17 @@ export function expectedReactions(
   if (cut.sides === undefined) return undefined
   const expected = new Map<number, readonly Reaction[]>()
   for (const side of cut.sides) {
-    for (const node of side) expected.set(node, node === cut.victim ? ['down'] : reactionOf(mode, nodes, side))
+    for (const node of side) expected.set(node, node === cut.victim ? ['down'] : reactionOf(mode, nodes, side, cut))
   }
   return expected
 }
 
-function reactionOf(mode: Mode, nodes: number, side: readonly number[]): readonly Reaction[] {
+function reactionOf(mode: Mode, nodes: number, side: readonly number[], { kind }: Cut): readonly Reaction[] {
   const isMajority = side.length > nodes / 2
   switch (mode) {
     case 'auto':
-      return isMajority || nodes < 3 ? GOES_ON : PAUSES
+      if (nodes === 2) return kind === 'crash' || side.includes(TIE_BREAKER) ? GOES_ON : PAUSES
+      return isMajority ? GOES_ON : PAUSES
     case 'pause_minority':
       return isMajority ? GOES_ON : PAUSES
     case 'ignore':

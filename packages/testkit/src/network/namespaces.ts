@@ -103,6 +103,25 @@ export class Namespaces {
     )
   }
 
+  /** From now on a firewall answers the packets of exactly these (from, to) directions with a RST. Needs `nft`. */
+  setRejection(isRejected: (from: number, to: number) => boolean): void {
+    for (const to of this.#numbers()) {
+      const senders = this.#numbers().filter((from) => from !== to && isRejected(from, to))
+      // The firewall's own resets must arrive.
+      const rules = senders.map(
+        (from) => `ip saddr ${this.#clusterAddress(from)} tcp flags & rst == 0 reject with tcp reset`,
+      )
+      const chain = ['table ip warren {', 'chain input {', 'type filter hook input priority 0', ...rules, '}', '}']
+      const input = ['flush ruleset', ...chain, ''].join('\n')
+      execFileSync('ip', ['netns', 'exec', this.#namespace(to), 'nft', '-f', '-'], { input, timeout: IP_MS })
+    }
+  }
+
+  /** Kills the namespace's processes and deletes it, as a container runtime does. Its addresses vanish for good. */
+  destroy(number: number): void {
+    deleteNamespace(this.#namespace(number))
+  }
+
   /**
    * Resolves the host names in these (from, to) directions to addresses of the hub, where the caller starts a relay.
    * `setLoss` does not affect relayed connections.

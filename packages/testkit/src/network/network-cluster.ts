@@ -11,7 +11,6 @@ import { NetworkedNodes, type NodePlace } from './networked-nodes.ts'
 /** Each node has its own network, so all use the default ports. */
 const AMQP_PORT = 5672
 const CLUSTER_PORT = 25_672
-const JOIN_MS = 30_000
 const ALL_RUNNING_MS = 30_000
 /** The pause between unplugging and killing a node, so that the kernel's RSTs are lost too. */
 const UNPLUGGED_MS = 20
@@ -32,6 +31,8 @@ interface NetworkClusterOptions {
   readonly settingsOf?: (number: number, namespaces: Namespaces) => readonly string[]
   /** Only so many nodes form the cluster, and the others run alone. The default is all. */
   readonly joinedCount?: number
+  /** The numbers of the nodes that join as ram nodes. */
+  readonly ramNodes?: readonly number[]
   /** Enables TLS between the nodes. */
   readonly hasTls?: boolean
   /** The round-trip time between nodes with different values of `siteOf`. Such links cannot be cut. */
@@ -54,7 +55,7 @@ export class NetworkCluster {
     this.#joinedCount = joinedCount
   }
 
-  /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all disc nodes of one cluster, running. */
+  /** Nodes `rabbit@warren1` .. `rabbit@warrenN`, all members of one cluster, running. */
   static async start(options: NetworkClusterOptions): Promise<NetworkCluster> {
     const { count, joinedCount = count, siteOf, siteRoundTripMs, roundTripMs } = options
     const networked = await NetworkedNodes.make(count, (number, place) => localNode(number, place, options))
@@ -70,7 +71,8 @@ export class NetworkCluster {
 
       for (const each of nodes) each.start()
       await Promise.all(nodes.map((each) => each.ready()))
-      for (const each of nodes.slice(1, joinedCount)) await cluster.#join(each)
+      for (let number = 2; number <= joinedCount; number += 1)
+        await cluster.node(number).join(cluster.node(1), options.ramNodes?.includes(number) ? { ram: true } : {})
       await cluster.allRunning()
     })
     return cluster
@@ -128,15 +130,6 @@ export class NetworkCluster {
 
   close(): Promise<void> {
     return this.#networked.close()
-  }
-
-  /** Joins with stop_app, join_cluster and start_app, without starting ctl. */
-  async #join(node: LocalNode): Promise<void> {
-    const steps = [['stop_app'], ['join_cluster', `${this.node(1).name}:${CLUSTER_PORT}`], ['start_app']] as const
-    for (const [command, ...args] of steps) {
-      const answer = await node.control(command, args, JOIN_MS)
-      if (answer === undefined) throw new Error(`${command} failed on ${node.name}:\n${node.logTail()}`)
-    }
   }
 
   async #areAllRunning(): Promise<boolean> {

@@ -209,7 +209,7 @@ class Rounds {
   }
 
   async #checkMetadata(cutMs: number): Promise<string[]> {
-    const { mode, nodes } = this.#options
+    const { mode } = this.#options
     const deadlineMs = performance.now() + QUIET_MS
     // Every probe is paused, even if an earlier one is still waiting.
     while (!this.#probes.map((probe) => probe.quiet()).every((isQuiet) => isQuiet)) {
@@ -219,7 +219,7 @@ class Rounds {
     try {
       const difference = await metadataDifference(this.#cluster.nodes)
       if (difference !== undefined) return [`the nodes differ: ${difference}`]
-      return await checkDefinitions(this.#probes, { canFork: canFork(mode, nodes), cutMs })
+      return await checkDefinitions(this.#probes, { canFork: canFork(mode), cutMs })
     } catch (error) {
       return [`the metadata could not be compared: ${error}`]
     } finally {

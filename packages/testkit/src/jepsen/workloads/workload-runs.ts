@@ -96,7 +96,7 @@ function workloadsOf(kind: WorkloadKind, mirrored: string): ((clients: Clients) 
           ],
         },
         {
-          // Both nodes of a pair continue with the mirrored queues, and each has an output that the other cannot reach.
+          // With autoheal, both nodes of a pair continue with the mirrored queues, and each has an output that the other cannot reach.
           name: 'transactions, classic queues',
           orders: { name: `${mirrored}classic.orders`, node: 0 },
           outputs: [
