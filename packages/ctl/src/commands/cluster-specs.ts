@@ -78,7 +78,7 @@ export const CLUSTER_SPECS = inSection('Cluster', [
   },
   {
     name: 'force_boot',
-    summary: 'Makes a stopped or waiting node start without the other cluster members',
+    summary: 'Makes a stopped, waiting or paused node continue without the other cluster members',
     usage: '[--data-dir <directory>]',
     options: [DATA_DIRECTORY],
     needs: 'node',
