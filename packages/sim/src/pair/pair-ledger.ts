@@ -5,7 +5,7 @@
  * have all exited.
  * SIM-PAIR-2 No node takes requests while it has a user whose deletion was confirmed.
  * SIM-PAIR-3 Every confirmed message reaches a consumer.
- * SIM-PAIR-4 No confirmed message reaches two consumers without the flag `redelivered`.
+ * SIM-PAIR-4 At most one delivery of a confirmed message lacks the flag `redelivered`.
  */
 import type { Lineage, UserName } from '@warren/kernel'
 import type { SimBroker } from '../cluster/sim-broker.ts'
@@ -27,6 +27,8 @@ export class PairLedger {
   readonly #owed = new Set<string>()
   readonly #confirmedIds = new Set<string>()
   readonly #received = new Set<string>()
+  /** A former leader's first delivery can arrive after its successor's redelivery. */
+  readonly #firstDelivered = new Set<string>()
   readonly #deletedUsers = new Set<UserName>()
 
   constructor(world: World, cluster: SimCluster) {
@@ -50,8 +52,9 @@ export class PairLedger {
 
   receive(host: SimBroker, id: string, isRedelivered: boolean): void {
     this.#world.note('get', host.id, id, isRedelivered)
-    if (this.#received.has(id) && this.#confirmedIds.has(id) && !isRedelivered)
+    if (this.#firstDelivered.has(id) && this.#confirmedIds.has(id) && !isRedelivered)
       this.#world.fail(`SIM-PAIR-4: ${id} was delivered for the first time again, on ${host.id}`)
+    if (!isRedelivered) this.#firstDelivered.add(id)
     this.#received.add(id)
     this.#owed.delete(id)
   }
