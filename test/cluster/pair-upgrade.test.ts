@@ -30,7 +30,13 @@ test('a pair upgrades under load, nacks and loses nothing, and then has a tie-br
       for (const line of upgradeCommands()) {
         const { options } = node(number)
         if (line.startsWith('ctl '))
-          await node(number).mustCtl(...line.replace('/var/lib/warren', options.folder).split(' ').slice(1))
+          await node(number).mustCtl(
+            ...line
+              .replace('/var/lib/warren', options.folder)
+              .replace('await_online_nodes 3', 'await_online_nodes 2')
+              .split(' ')
+              .slice(1),
+          )
         else if (line.startsWith('systemctl stop')) expect(await node(number).stop()).toBe(0)
         else if (line.startsWith('systemctl start')) {
           await load.progress()

@@ -3,7 +3,7 @@
  *
  * SIM-PAIR-5 After a stop or an exit the other nodes serve at once, also if the node's address has vanished.
  * SIM-PAIR-6 After a silent failure, the disc node that reaches the witness continues. Without a witness the tie-breaker
- * does, and the ram nodes of a sole disc node pause.
+ * does, and the ram nodes of a sole disc node pause. A node that was only frozen does not pause when it wakes.
  * SIM-PAIR-7 If the tie-breaker has failed silently, the other node pauses and names the command that lets it continue.
  * SIM-PAIR-8 A node that has continued alone starts alone. The other node waits for it.
  */
@@ -121,6 +121,15 @@ export class PairTable {
     await cluster.poll(`SIM-PAIR-6: the side of ${survivor.id} continues`, DECISION_MS_MAX, haveContinued)
     if (survivor.incarnation !== incarnation) this.#world.fail(`SIM-PAIR-6: ${survivor.id} has restarted`)
     if (this.#world.chance(0.3)) await this.#restartApart(survivor, victim)
+    else if (victim.process.isStopped) await this.#expectReturn(victim)
+  }
+
+  async #expectReturn(frozen: SimNode): Promise<void> {
+    const { incarnation } = frozen
+    const isBack = (): boolean => serves(frozen) || frozen.incarnation !== incarnation || !frozen.isRunning
+    frozen.process.resume()
+    await this.#cluster.until('the frozen node has returned', DECISION_MS_MAX, () => isBack() || !frozen.isServing)
+    if (!isBack()) this.#world.fail(`SIM-PAIR-6: ${frozen.id} has paused, and closed its clients`)
   }
 
   async #expectPause(other: SimNode, tieBreaker: SimNode, failure: Failure): Promise<void> {

@@ -42,8 +42,10 @@ export class PairMonitor {
 
   /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
   get mayBeLeftBehind(): boolean {
-    const arbiter = arbiterOf(this.#host.metadata)
-    return arbiter === undefined ? this.applies : arbiter !== this.#host.self.id
+    const { self, metadata, isPartitioned } = this.#host
+    const arbiter = arbiterOf(metadata)
+    // An operator may have let the other node continue without the tie-breaker.
+    return arbiter === undefined ? this.applies : arbiter !== self.id || isPartitioned()
   }
 
   /** The nodes of which a majority can continue without this one. */

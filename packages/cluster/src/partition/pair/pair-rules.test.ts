@@ -9,7 +9,7 @@ test.each([
   [{}, { kind: 'continue', witnesses: [] }, 'serve'],
   [{ haveLeasesEnded: false }, { kind: 'stay' }, 'serve'],
   [{ isLinked: true }, { kind: 'stay' }, 'serve'],
-  [{ isSuperseded: true }, { kind: 'stay' }, 'pause'],
+  [{ isSuperseded: true }, { kind: 'stay' }, 'wait'],
   [{ arbiters: [NOBODY] }, { kind: 'stay' }, 'pause'],
   [{ arbiters: [SELF, NOBODY] }, { kind: 'stay' }, 'pause'],
   [{ arbiters: [SELF, WITNESS] }, { kind: 'continue', witnesses: ['r'] }, 'wait'],

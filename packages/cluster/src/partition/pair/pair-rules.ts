@@ -59,7 +59,8 @@ export function voterStep(view: VoterView): VoterStep {
 }
 
 export function voterStance({ isSuperseded, isOtherOff, arbiters }: VoterView): Stance {
-  if (isSuperseded) return 'pause'
+  // A node that has only stalled follows the other one in a moment, and keeps its clients (LINEAGE-2).
+  if (isSuperseded) return 'wait'
   if (arbiters.every(({ kind }) => kind === 'self')) return 'serve'
   const mayAgree = (arbiter: Arbiter): boolean =>
     arbiter.kind === 'witness' ? arbiter.isReachable : arbiter.kind === 'self'

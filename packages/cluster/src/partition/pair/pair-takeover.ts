@@ -46,7 +46,8 @@ export class PairTakeover {
     const { voters } = node.configuration
     if (voters.length === 1 && voters[0] === self.id) return 'serve'
     const other = otherVoter(this.#host)
-    return other === undefined ? 'pause' : voterStance(this.#view(other))
+    if (other !== undefined) return voterStance(this.#view(other))
+    return discViews(this.#host).some(({ isUp }) => isUp) ? 'wait' : 'pause'
   }
 
   /** Whether a witness may hold a grant for this node that would make it refuse the other voter (PAIR-4). */

@@ -75,7 +75,7 @@ test('where the cluster decides nothing, status and cluster_status say what help
 })
 
 test.each([
-  ['disc', 'auto', true],
+  ['disc', 'auto', undefined],
   ['disc', 'autoheal', true],
   ['disc', 'pauseMinority', undefined],
   ['ram', 'auto', undefined],
