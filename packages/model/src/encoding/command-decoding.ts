@@ -274,6 +274,7 @@ const READERS: Readers = {
       ...(knownPromotions === 0 ? {} : { knownPromotions }),
       ...(message.unreachable.length === 0 ? {} : { unreachable: message.unreachable as NodeId[] }),
       ...readApart(apart),
+      ...(message.isExclusive === true && { isExclusive: true }),
     }
   },
   standbyUp(command) {
@@ -312,7 +313,7 @@ const READERS: Readers = {
   advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)
-    const { seen, isRecreated } = message
+    const { seen, isRecreated, formerPasswords, deletionId } = message
     const side = message.side.map((member) => readNode(embedded<'NodeIncarnation'>(member)))
     return {
       kind: 'mergeDefinition',
@@ -320,6 +321,8 @@ const READERS: Readers = {
       seen,
       isRecreated,
       side,
+      ...(formerPasswords.length > 0 && { formerPasswords }),
+      ...(typeof deletionId === 'string' && { deletionId }),
     }
   },
   settleDefinitions(command) {

@@ -28,6 +28,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'A dead-lettered, due or committed message without a target is dropped, unless retain-dropped is set.',
   },
+  safePairs: {
+    flag: WARREN_0_8,
+    without: 'With one or two disc nodes, `auto` means `autoheal`, so both sides of a partition serve clients.',
+  },
   equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
   keepsStalledQueues: {
     flag: WARREN_0_8,
@@ -44,6 +48,10 @@ const CAPABILITIES = {
   requiredEncryption: {
     flag: WARREN_0_8,
     without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
+  },
+  carriesRevocations: {
+    flag: WARREN_0_8,
+    without: 'A merge records what the losing side has revoked only if it changes the user on the winning side.',
   },
   ownFailoverTimeout: { flag: WARREN_0_8, without: 'Failover and leases follow net_ticktime.' },
   passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },

@@ -175,6 +175,17 @@ describe('answers (PRODUCER-2)', () => {
     expect(answers).toEqual(['ack 3'])
   })
 
+  test('a publish without a confirm outlasts any refusal, and keeps its sequence (PRODUCER-9)', () => {
+    const { producer, sent } = setUp()
+    producer.publish(Object.assign(messageOf(), { mayWait: true }))
+    producer.seal()
+
+    producer.refused(1, "the stream's log cannot be opened: EIO")
+    producer.check(0)
+
+    expect(sent.map(({ sequence }) => sequence)).toEqual([1, 1])
+  })
+
   test('the open batch of a failed write does not reach the next one', () => {
     const { producer, append, track, sent } = setUp()
     append('x')

@@ -6,8 +6,9 @@
  * REPUBLISH-1 A named publisher's entry is skipped only if the stream has one with the same id and checksum.
  * REPUBLISH-2 An entry above its publisher's sequence is sent in that publisher's name, and raises the sequence
  * (salvaged-ids.ts). The leader discards it if the publisher was faster, so a second search decides whether it is stored.
- * REPUBLISH-3 Every other entry is sent with its former offset as id, under a name that all replicas derive from the lost
- * history, so the leader stores it once. The entries of one such name are never sent out of order.
+ * REPUBLISH-3 Every other entry is sent with its former offset as id, under a name that is derived from the lost
+ * history and its fork, so the leader stores it once. The entries of one such name are never sent out of order. Replicas
+ * can have different forks (other-replicas.ts).
  */
 
 import type { Stream, StreamDone } from '@warren/broker'
@@ -36,6 +37,7 @@ import {
   storedBytesOf,
 } from './file-plan.ts'
 import { NewerMessages } from './newer-messages.ts'
+import { OtherReplicas } from './other-replicas.ts'
 import { entryChecksum, ID_BYTES, publisherIdsOf } from './publisher-ids.ts'
 import { ask } from './read-stream.ts'
 import { SavedSet, type SavedStream } from './saved-sets.ts'
@@ -55,7 +57,11 @@ export interface RepublishGate {
   /** Reports why the file waits, or an empty reason and the number of messages that have been republished. */
   report(file: string, reason: string, outcome?: number | 'damaged'): void
   /** As `RepublishLocks.whileHeld`. */
-  whileLocked<Value>(stream: QueueRecord, act: () => Promise<Value>): Promise<Value | string>
+  whileLocked<Value>(
+    stream: QueueRecord,
+    act: () => Promise<Value | string>,
+    isContinued: boolean,
+  ): Promise<Value | string>
   attach(republisher: Pick<StreamRepublisher, 'preview'>): void
 }
 
@@ -115,7 +121,7 @@ export class StreamRepublisher {
     const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
-      const entries = this.#entriesOf(set.stream, chunks, permit)
+      const entries = this.#entriesOf(set.stream, chunks, permit, set)
       const plan = preview.reason || (await planFile(searches, { file, chunks, entries, isForced }, planned.bytes))
       if (typeof plan === 'string') {
         preview.waiting += messageCountOf(entries)
@@ -177,14 +183,18 @@ export class StreamRepublisher {
       return false
     }
     this.#waiting.delete(uid)
-    const entries = this.#entriesOf(saved, chunks, permit)
+    const entries = this.#entriesOf(saved, chunks, permit, diverged.sets.setOf(file))
     const searches = this.#searchesFor(stream, saved, file)
     const { record } = stream // The limit may be raised during the attempt.
     const isForced = gate?.isForced(file) === true
-    const sendFile = (): Promise<FilePlan | string> => this.#send(searches, { file, chunks, entries, isForced })
-    const sent = await (gate !== undefined && isLimited(stream)
-      ? gate.whileLocked(stream.record, sendFile)
-      : sendFile())
+    let missing: readonly SavedEntry[] | undefined
+    const sendFile = async (): Promise<FilePlan | string> => {
+      missing = await searches.others.withoutTheirEntries(chunks, entries)
+      return missing === undefined ? REFUSED : this.#send(searches, { file, chunks, entries: missing, isForced })
+    }
+    // The lock stays for a whole set, because a node that takes turns with another would start its searches again.
+    const isContinued = (diverged.sets.setOf(file)?.fileCount ?? 1) > 1
+    const sent = await (gate?.whileLocked(record, sendFile, isContinued) ?? sendFile())
     if (typeof sent === 'string') {
       this.#search = undefined
       if (sent === NO_SPACE) this.#awaitSpace(uid, file, record, searches.newer)
@@ -193,7 +203,7 @@ export class StreamRepublisher {
     }
 
     const messages = messageCountOf(sent.entries)
-    const superseded = messageCountOf(entries) - messages
+    const superseded = messageCountOf(missing ?? entries) - messages
     gate?.report(file, '', messages)
     await diverged.remove(file)
     log.warn('salvage: republished stream messages from the losing side of a partition', {
@@ -243,7 +253,8 @@ export class StreamRepublisher {
 
   #newSearches(stream: Stream, set: SavedSet): Searches {
     const newer = new NewerMessages(stream, set, { ...this.#options, chunksOf: (file) => this.#chunksOf(file) })
-    return { stream, copies: new StoredCopies(stream, forkOffsetIn(stream, set), this.#options), newer }
+    const copies = new StoredCopies(stream, forkOffsetIn(stream, set), this.#options)
+    return { stream, copies, others: new OtherReplicas(stream, this.#options), newer }
   }
 
   /** Empty if the file is damaged or gone. The attempt to republish it reports that. */
@@ -257,17 +268,23 @@ export class StreamRepublisher {
   }
 
   /** A file without a fork is sent without publisher ids, as the release that saved it may have begun to send it. */
-  #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
+  #entriesOf(
+    { fork, lost }: SavedStream,
+    chunks: Buffer,
+    permit: Permit,
+    set: SavedSet | undefined,
+  ): readonly SavedEntry[] {
     const { crc32 } = this.#options
     const deduplicates = fork !== undefined
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
+    const gapsId = gapsIdOf(set?.contents ?? {})
     const entries: SavedEntry[] = []
     const entry = new EntryCursor()
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
       if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') throw new Error('a chunk is damaged')
       // Two lost histories can have the same epoch.
-      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}` : ''}`
+      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}${gapsId}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
       const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
       for (entry.open(chunks, at); entry.next();) {
@@ -283,8 +300,15 @@ export class StreamRepublisher {
   }
 }
 
+/** A set with a gap gets a name of its own. It must not raise the common sequence past what only another replica can read. */
+function gapsIdOf(contents: Contents): string {
+  const runs = Object.values(contents)
+  if (runs.every(({ length }) => length <= 1)) return ''
+  return `-${runs.flat(2).reduce((hash, value) => (Math.imul(hash, 65_599) + (value % 2 ** 32)) >>> 0, 0)}`
+}
+
 function forkOffsetIn({ record }: Stream, set: SavedSet): number {
-  return record.uid === set.stream.uid ? (set.fork?.offset ?? 0) : 0
+  return record.uid === set.stream.uid && set.fork?.mayForkEarlier !== true ? (set.fork?.offset ?? 0) : 0
 }
 
 function isLimited({ record }: Stream): boolean {

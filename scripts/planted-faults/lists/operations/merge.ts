@@ -2,6 +2,7 @@
 import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const MODEL_TEST = 'packages/model/src/merge-definition.test.ts'
+const SIDES_TEST = 'packages/model/src/merge/many-sides.test.ts'
 const STREAM_TEST = 'packages/streams/src/stream-salvage.test.ts'
 const REPUBLISHER = 'packages/streams/src/salvage/stream-republisher.ts'
 
@@ -24,7 +25,10 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
-    'conflict-restores-a-former-password': ['formerPasswords.includes(user.passwordHash)', 'false'],
+    'conflict-restores-a-former-password': [
+      'isFormer = formerPasswords.includes(user.passwordHash)',
+      'isFormer = false',
+    ],
     'conflict-restores-a-tag': ['hasSameTags || command.tags.includes(tag)', 'true'],
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
@@ -32,6 +36,17 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', 'packages/model/src/users/old-password.test.ts', {
     'conflict-restores-an-old-password': ['isAnotherUser && !isFormer', 'true', 'MERGE-2'],
     'conflict-extends-an-overlap': ['Math.min(acceptedUntilMs', 'Math.max(acceptedUntilMs'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge-definition.ts', 'test/sim/metadata.test.ts', {
+    'third-side-restores-a-former-password': ['new Set([...formerPasswords, ', 'new Set([', 'MERGE-6'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge/carried-revocations.ts', SIDES_TEST, {
+    'third-side-restores-a-tag': [' || recent.hasLastChangeOf(merged)) return', ' || true) return', 'MERGE-6'],
+    'third-side-restores-a-permission-of-a-deleted-user': ['userDeletion ?? ', '', 'MERGE-6'],
+    'third-side-restores-a-permission-in-a-deleted-vhost': [' ?? vhostDeletion', '', 'MERGE-6'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/state/recent-definitions.ts', SIDES_TEST, {
+    'resolved-conflict-passes-for-the-losing-version': [', own + JOINED + seen.at(-1)]', ']', 'MERGE-6'],
   }),
   ...faultsIn('merge', 'packages/salvage/src/file-attempts.ts', 'packages/salvage/src/salvager.test.ts', {
     'republishes-under-a-stricter-limit': ['stricterLimit(limits, queue.settings) ?? queue', 'queue'],
@@ -44,6 +59,15 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', REPUBLISHER, 'test/sim/salvage.test.ts', {
     'stream-message-is-republished-twice': ['named?.isStored === true', 'false'],
+    'replicas-with-different-forks-both-republish': [
+      'await searches.others.withoutTheirEntries(chunks, entries)',
+      'entries',
+      'REPUBLISH-4',
+    ],
+    'replicas-republish-at-once': ['gate?.whileLocked(record, sendFile, isContinued) ?? ', '', 'REPUBLISH-4'],
+  }),
+  ...faultsIn('merge', 'packages/streams/src/salvage/other-replicas.ts', STREAM_TEST, {
+    'name-of-another-replica-is-not-recognised': ['.toSpliced(1, 1)', '', 'REPUBLISH-4'],
   }),
   ...faultsIn('merge', REPUBLISHER, STREAM_TEST, {
     'stream-message-is-lost-to-a-faster-publisher': [

@@ -37,6 +37,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('upgrade', 'packages/model/src/apply/node.ts', {
     'an-upgraded-member-keeps-its-old-flags': ['featureFlags: command.featureFlags ?? [],', ''],
   }),
+  ...onlyIn('pair', 'packages/cluster/src/partition/pair/pair-rules.ts', {
+    'both-sides-continue': [" || view.arbiters.some(({ kind }) => kind === 'nobody')", '', 'PAIR-2'],
+    'a-ram-node-serves-when-cut-off': ["? 'serve' : 'pause'", "? 'serve' : 'serve'", 'PAIR-6'],
+  }),
   ...WAIT_RULE_FAULTS,
   ...SHAPE_RULE_FAULTS,
   ...onlyIn('aged', 'packages/storage/src/messages/segments/addresses/page-numbers.ts', {
@@ -47,6 +51,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'if (eraOf(index) === 0) return',
       'if (eraOf(index) > 0) throw new RangeError()\n  return',
     ],
+  }),
+  ...onlyIn('retention', 'packages/broker/src/dead-letters/unroutable-budget.ts', {
+    'ignores-the-limit': ['if (leader === undefined) return', 'return', 'SIM-RETAIN-2'],
+    'drops-within-the-limit': ['const shareBytes = shares.get(uid) ?? 0', 'const shareBytes = 0', 'SIM-RETAIN-1'],
   }),
   ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
     'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
@@ -140,7 +148,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...onlyIn('stalls', 'packages/cluster/src/membership/absences.ts', {
-    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
+    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs() + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
   }),
   ...onlyIn('stalls', 'packages/session/src/consuming/consumers.ts', {
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
