@@ -445,7 +445,7 @@ test.each([
   ['it has a majority', { syncSet: [a, b] }, [], false],
   ['it lacks more than one replica', { mirrors: [b, d, e, c], parted: [b, c, d, e] }, [], false],
   ['it is a classic queue that lacks its first leader, which `epochs` does not list', MIN_IN_SYNC, [], true],
-  ['it is a classic queue whose mirrors have changed since', { ...MIN_IN_SYNC, mirrorsChangedAt: 6 }, [], false],
+  ['it is a classic queue whose first leader is down', MIN_IN_SYNC, [c], false],
   [
     'it is a classic queue that lacks it for min-in-sync',
     { ...MIN_IN_SYNC, epochs: [{ leader: c }, { begunAt: 5 }] },

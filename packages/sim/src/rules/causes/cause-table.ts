@@ -143,7 +143,7 @@ export const CAUSE_TABLE = {
     faults: OUTAGES,
     on: ['majority'],
     afterMs: MERGE_MS,
-    paragraph: ['guarantees.md#two-nodes', 'the bindings that were added on the other'],
+    paragraph: ['autoheal.md#limits-of-autoheal', 'the bindings that were added on the other'],
   },
   fullDisk: {
     causes: ['diskFull', 'queueNotReady'],

@@ -106,3 +106,13 @@ export function loseMessage(queue: LocalQueue, index: LogIndex): boolean {
 export function refusalOf(queue: LocalQueue): PartFailure {
   return queue.admission.failure
 }
+
+/** Hot. As in `Admission`. */
+export function isLoading(queue: LocalQueue): boolean {
+  return queue.admission.isLoading
+}
+
+/** Call it only while the queue `isLoading`. `done` is not called if the queue closes first. */
+export function whenLoaded(queue: LocalQueue, done: () => void): void {
+  queue.admission.transactions?.whenLoaded(done)
+}

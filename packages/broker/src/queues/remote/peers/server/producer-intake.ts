@@ -12,11 +12,12 @@
 import { assert, type LogIndex, MessageRef } from '@warren/kernel'
 import { endOfEpoch, epochOfIndex, mayRefuse } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
+import { BodyCopies } from '@warren/resources'
 import type { ConfirmParts, PartFailure } from '../../../../confirm-parts.ts'
 import type { LocalParts } from '../../../leader/confirms/local-parts.ts'
 import type { LocalPublisher } from '../../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../../leader/local-queue.ts'
-import { announceProducer, refusalOf } from '../../../leader/views/cluster-views.ts'
+import { announceProducer, isLoading, refusalOf, whenLoaded } from '../../../leader/views/cluster-views.ts'
 import {
   PRODUCE_CONFIRMED,
   PRODUCE_HAD,
@@ -44,6 +45,7 @@ export class ProducerIntake implements ConfirmParts {
   readonly #parts = new PublishParts()
   /** Each takes one publish that has arrived while the queue was loading. */
   #held: (() => void)[] = []
+  #copies: BodyCopies | undefined = undefined
   #isClosed = false
 
   constructor(options: ProducerIntakeOptions) {
@@ -59,7 +61,7 @@ export class ProducerIntake implements ConfirmParts {
    */
   take(sequence: number, firstEpoch: number, flags: number, origin: number, message: MessageRef): void {
     const { queue } = this
-    if (queue.admission.isLoading) {
+    if (isLoading(queue)) {
       this.#hold(message, (copy) => this.take(sequence, firstEpoch, flags, origin, copy))
       return
     }
@@ -106,8 +108,9 @@ export class ProducerIntake implements ConfirmParts {
   #hold(message: MessageRef, take: (copy: MessageRef) => void): void {
     const { queue } = this
     const { epoch } = queue
-    const record = Buffer.allocUnsafe(message.recordBytes)
-    message.write(record, 0)
+    const { source, contentEnd, recordBytes } = message
+    this.#copies ??= new BodyCopies()
+    const record = this.#copies.of(source.subarray(contentEnd - recordBytes, contentEnd)) // It was read from a record.
     this.#held.push(() => {
       if (this.#isClosed || queue.epoch !== epoch) return // The producer resends it.
       const copy = new MessageRef()
@@ -116,7 +119,7 @@ export class ProducerIntake implements ConfirmParts {
     })
     if (this.#held.length > 1) return
 
-    queue.admission.transactions?.whenLoaded(() => {
+    whenLoaded(queue, () => {
       for (const takeHeld of this.#held.splice(0)) takeHeld()
     })
   }
