@@ -12,6 +12,8 @@ class Node {
   timers = new ManualTime()
   current = { featureFlags: FLAGS, queueCount: 0, aloneCount: 0 }
   storedSeconds = undefined
+  contacts = []
+  leasesLeftMs = 0
   isDiskFull = false
   /** Each change, with the record at that moment. */
   changes = []
@@ -27,11 +29,20 @@ class Node {
       },
     }
     const settings = { ticktimeMs: ticktime * 1000, timeoutMs: failover && failover * 1000 }
-    this.timeout = new FailoverTimeout({ failover: settings, startRecord, timers: this.timers })
+    this.timeout = new FailoverTimeout({
+      failover: settings,
+      startRecord,
+      contacts: this.contacts,
+      timers: this.timers,
+    })
+    this.startSeconds = this.seconds
     await this.timeout.store()
     this.timeout.follow({
       current: this.current,
-      timing: { setHeartbeatMs: (ms) => this.changes.push({ seconds: ms / 250, stored: this.storedSeconds }) },
+      timing: {
+        setHeartbeatMs: (ms) => this.changes.push({ seconds: ms / 250, stored: this.storedSeconds }),
+        settings: { report: () => ({ leasesLeftMs: this.leasesLeftMs }) },
+      },
       onEvents: (listener) => Object.assign(this, { listener }),
       onRestored() {},
     })
@@ -121,6 +132,40 @@ test.each([
   await node.start(60)
   expect(node.changes).toEqual([])
   expect(node.timeout.formerHeartbeatMs).toBeUndefined()
+})
+
+test.each([
+  { ticktime: 5, queueCount: 500_000, start: 13, seconds: 13 },
+  { ticktime: 60, featureFlags: new Set(), start: 60, seconds: 60 },
+  { ticktime: 5, start: 13, seconds: 5 },
+  { ticktime: 60, start: 60, seconds: 5 },
+  { ticktime: 5, failover: 8, start: 8, seconds: 8 },
+  { ticktime: 2, start: 2, seconds: 2 },
+])(
+  "a joining node does not lower the cluster's timeout: %j",
+  async ({ ticktime, failover, start, seconds, ...metadata }) => {
+    const node = new Node()
+    node.contacts = ['hare']
+    Object.assign(node.current, metadata)
+    await node.start(ticktime, failover)
+    expect(node.startSeconds, 'until it has caught up').toBe(start)
+    expect(node.seconds).toBe(seconds)
+  },
+)
+
+test.each([
+  ['at once if the cluster has the default', 2_500, 5],
+  ['later if it has confirmed longer leases', 30_000, 60],
+])('MIXED-3: a joining node lowers its record %s', async (_, leasesLeftMs, storedSeconds) => {
+  const node = Object.assign(new Node(), { contacts: ['hare'], leasesLeftMs })
+  await node.start(60)
+  expect(node.storedSeconds).toBe(storedSeconds)
+})
+
+test('a founding node starts with the default, so that its first leases are short', async () => {
+  const node = new Node()
+  await node.start(60)
+  expect(node.startSeconds).toBe(5)
 })
 
 test('the default does not alternate around a step', async () => {

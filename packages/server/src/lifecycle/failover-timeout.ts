@@ -30,6 +30,8 @@ export interface HeartbeatRecord {
 interface FailoverOptions {
   readonly failover: FailoverSettings
   readonly startRecord: HeartbeatRecord
+  /** Empty for a node that founds a cluster. */
+  readonly contacts: readonly unknown[]
   readonly timers: Timers
   readonly onFailure: (error: Error) => void
 }
@@ -53,19 +55,26 @@ export class FailoverTimeout {
   /** The interval of an earlier start, if it was longer. */
   readonly formerHeartbeatMs: number | undefined
   readonly #options: FailoverOptions
+  #hasJustJoined: boolean
   #wantedMs: number
   /** The longest interval whose leases may not have ended. */
   #longestMs: number
   #leasesEnd: Timer | undefined = undefined
   #isStopped = false
 
-  /** Until the metadata is known, the interval is that of the last run, as far as the settings still allow it. */
+  /**
+   * Until the metadata is known, the interval is that of the last run, as far as the settings still allow it. The lowest
+   * timeout of all nodes applies, so a node that has just joined starts with the highest that the metadata can ask for.
+   */
   constructor(options: FailoverOptions) {
-    const { failover, startRecord } = options
+    const { failover, startRecord, contacts } = options
     const { storedHeartbeatMs: storedMs } = startRecord
     const [smallMs, largeMs] = [timeoutMsFor(failover, 0), timeoutMsFor(failover, QUEUES_MAX)]
-    const lastMs = storedMs === undefined ? smallMs : storedMs * MISSED_HEARTBEATS_MAX
-    const timeoutMs = clamp(lastMs, Math.min(smallMs, failover.ticktimeMs), Math.max(largeMs, failover.ticktimeMs))
+    const highestMs = Math.max(largeMs, failover.ticktimeMs)
+    this.#hasJustJoined = storedMs === undefined && contacts.length > 0
+    const firstMs = this.#hasJustJoined ? highestMs : smallMs
+    const lastMs = storedMs === undefined ? firstMs : storedMs * MISSED_HEARTBEATS_MAX
+    const timeoutMs = clamp(lastMs, Math.min(smallMs, failover.ticktimeMs), highestMs)
     this.#options = options
     this.heartbeatMs = timeoutMs / MISSED_HEARTBEATS_MAX
     this.#wantedMs = this.heartbeatMs
@@ -86,6 +95,7 @@ export class FailoverTimeout {
     cluster.onEvents(update, update) // A feature flag has no event.
     cluster.onRestored(update)
     update()
+    this.#hasJustJoined = false
   }
 
   stop(): void {
@@ -115,19 +125,24 @@ export class FailoverTimeout {
       if (this.#isStopped || wantedMs !== this.#wantedMs) return
       this.heartbeatMs = wantedMs
       cluster.timing.setHeartbeatMs(wantedMs)
-      if (longestMs > wantedMs) this.#storeAfterLeases(longestMs)
+      if (longestMs <= wantedMs) return
+      // The timeout of a node that has just joined may never have applied. Its record would delay a failover after a restart.
+      const { leasesLeftMs } = cluster.timing.settings.report()
+      if (this.#hasJustJoined && leasesLeftMs <= LEASE_HEARTBEATS * wantedMs) this.#storeCurrent()
+      else this.#storeAfterLeases(longestMs)
     }
     if (wantedMs <= this.heartbeatMs) apply()
     else this.#options.startRecord.storeHeartbeat(longestMs).then(apply, (error) => this.#storeFailed(error))
   }
 
   #storeAfterLeases(longestMs: number): void {
-    const { timers, startRecord } = this.#options
     this.#leasesEnd?.cancel()
-    this.#leasesEnd = timers.after(LEASE_HEARTBEATS * longestMs, () => {
-      this.#longestMs = this.heartbeatMs
-      startRecord.storeHeartbeat(this.heartbeatMs).catch((error) => this.#storeFailed(error))
-    })
+    this.#leasesEnd = this.#options.timers.after(LEASE_HEARTBEATS * longestMs, () => this.#storeCurrent())
+  }
+
+  #storeCurrent(): void {
+    this.#longestMs = this.heartbeatMs
+    this.#options.startRecord.storeHeartbeat(this.heartbeatMs).catch((error) => this.#storeFailed(error))
   }
 
   /** On a full disk the record stays at least as long as the interval in force, which is safe. */
