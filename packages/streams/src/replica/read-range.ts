@@ -14,11 +14,12 @@ export async function scanRange(
   log: StreamLog,
   firstIndex: number,
   endIndex: number,
-  take: (chunks: Buffer) => Promise<void> | void,
+  take: (chunks: Buffer, followsDamage: boolean) => Promise<void> | void,
 ): Promise<'intact' | 'damaged' | 'interrupted'> {
   let wake = (): void => {}
   const reader = log.reader({ index: firstIndex }, () => wake())
   let isIntact = true
+  let followsDamage = false
   try {
     while (Math.max(reader.nextIndex, log.firstIndex) < endIndex) {
       const readable = new Promise<void>((resolve) => {
@@ -26,11 +27,13 @@ export async function scanRange(
       })
       const batch = reader.read(log.endIndex)
       if (batch !== undefined) {
-        await take(batch.bytes)
+        await take(batch.bytes, followsDamage)
         batch.release()
+        followsDamage = false
       } else if (reader.damage !== undefined) {
         isIntact &&= reader.damage.firstIndex >= endIndex
         reader.skipDamage()
+        followsDamage = true
       } else if (reader.isLoading) await readable
       else return 'interrupted' // Retention or a truncation has overtaken the reader, or the log is closed.
     }

@@ -83,12 +83,17 @@ class TailSaver {
   async #saveFrom(from: number): Promise<void> {
     const { diverged } = this.#node
     const { log, stream, index } = this.#tail
-    if (from > Math.max(index, log.firstIndex)) await diverged.beginMove(stream.uid)
+    const isLaterPart = from > Math.max(index, log.firstIndex)
+    if (isLaterPart) await diverged.beginMove(stream.uid)
 
     const files: string[] = []
-    const saveBatch = async (chunks: Buffer): Promise<void> => {
+    let resumedAt = isLaterPart ? from : undefined // The parts before this one may turn out to be damaged.
+    const saveBatch = async (chunks: Buffer, followsDamage: boolean): Promise<void> => {
       this.#fork ??= this.#forkAt(chunks)
-      files.push(await diverged.save(stream, this.#fork, chunks))
+      if (followsDamage) resumedAt = chunkFirstIndex(chunks)
+      files.push(
+        await diverged.save(stream, resumedAt === undefined ? this.#fork : { ...this.#fork, resumedAt }, chunks),
+      )
     }
     try {
       const outcome = await scanRange(log, from, log.endIndex, saveBatch)

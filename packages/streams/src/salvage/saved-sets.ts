@@ -28,6 +28,8 @@ export interface SavedStream extends QueueIdentity {
     readonly isRemoved?: boolean
     /** The log was cut without a comparison, so the logs may already differ before `index`. */
     readonly mayForkEarlier?: boolean
+    /** Damaged chunks may be missing before this index, and none is missing from there to the end of this file. */
+    readonly resumedAt?: number
   }
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined

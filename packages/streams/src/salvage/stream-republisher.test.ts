@@ -64,6 +64,12 @@ describe('entries', () => {
     }
   })
 
+  test('after a gap have a name of their own, also if a restart has left only their file (REPUBLISH-4)', async () => {
+    const { save, tick } = setUp()
+    save('7-b', chunkOf(6, ['z']), { fork: { ...FORK, resumedAt: 3 } })
+    expect(await tick()).toEqual(['1.99-3 6'])
+  })
+
   test('are sent once under the name of their history, with their former offsets as ids (REPUBLISH-3)', async () => {
     const { node, files, stream, republisher, save, tick } = setUp()
     save('7-a', Buffer.concat([chunkOf(4, [subBatch(['x', 'y'])]), chunkOf(6, ['z'])]))

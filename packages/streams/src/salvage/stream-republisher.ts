@@ -121,7 +121,7 @@ export class StreamRepublisher {
     const searches = this.#newSearches(stream, set)
     for (const file of set.files()) {
       const chunks = await this.#chunksOf(file)
-      const entries = this.#entriesOf(set.stream, chunks, permit, set)
+      const entries = this.#entriesOf(set.stream, chunks, permit)
       const plan = preview.reason || (await planFile(searches, { file, chunks, entries, isForced }, planned.bytes))
       if (typeof plan === 'string') {
         preview.waiting += messageCountOf(entries)
@@ -183,7 +183,7 @@ export class StreamRepublisher {
       return false
     }
     this.#waiting.delete(uid)
-    const entries = this.#entriesOf(saved, chunks, permit, diverged.sets.setOf(file))
+    const entries = this.#entriesOf(saved, chunks, permit)
     const searches = this.#searchesFor(stream, saved, file)
     const { record } = stream // The limit may be raised during the attempt.
     const isForced = gate?.isForced(file) === true
@@ -268,23 +268,19 @@ export class StreamRepublisher {
   }
 
   /** A file without a fork is sent without publisher ids, as the release that saved it may have begun to send it. */
-  #entriesOf(
-    { fork, lost }: SavedStream,
-    chunks: Buffer,
-    permit: Permit,
-    set: SavedSet | undefined,
-  ): readonly SavedEntry[] {
+  #entriesOf({ fork, lost }: SavedStream, chunks: Buffer, permit: Permit): readonly SavedEntry[] {
     const { crc32 } = this.#options
     const deduplicates = fork !== undefined
     // Replicas that send everything need one name, although retention has left each with another first chunk.
     const forkId = fork?.isRemoved === true && permit === 'all' ? `${lost?.end.lineage}-${fork.index}` : fork?.checksum
-    const gapsId = gapsIdOf(set?.contents ?? {})
+    // The chunks after a gap must not raise the common sequence past the messages that only another replica can read.
+    const gapId = fork?.resumedAt === undefined ? '' : `-${fork.resumedAt}`
     const entries: SavedEntry[] = []
     const entry = new EntryCursor()
     for (let at = 0; at < chunks.length; at += chunkBytes(chunks, at)) {
       if (checkChunk(chunks, at, chunks.length, crc32) !== 'valid') throw new Error('a chunk is damaged')
       // Two lost histories can have the same epoch.
-      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}${gapsId}` : ''}`
+      const history = `${INTERNAL_PUBLISHERS.salvage}${chunkEpoch(chunks, at)}${deduplicates ? `.${forkId}${gapId}` : ''}`
       const ids = deduplicates ? publisherIdsOf(chunks, at) : undefined
       const permitted = permit === 'all' ? undefined : toIndexRuns(permit[chunkEpoch(chunks, at)] ?? [])
       for (entry.open(chunks, at); entry.next();) {
@@ -298,13 +294,6 @@ export class StreamRepublisher {
     }
     return entries
   }
-}
-
-/** A set with a gap gets a name of its own. It must not raise the common sequence past what only another replica can read. */
-function gapsIdOf(contents: Contents): string {
-  const runs = Object.values(contents)
-  if (runs.every(({ length }) => length <= 1)) return ''
-  return `-${runs.flat(2).reduce((hash, value) => (Math.imul(hash, 65_599) + (value % 2 ** 32)) >>> 0, 0)}`
 }
 
 function forkOffsetIn({ record }: Stream, set: SavedSet): number {
