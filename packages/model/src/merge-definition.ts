@@ -12,6 +12,7 @@ import { decideSetOperatorPolicy, decideSetPolicy } from './apply/policy.ts'
 import { decideMergeQueue } from './apply/queue.ts'
 import { followsOldRule } from './formats/old-rules.ts'
 import { historyPointOf, includes } from './history/lineage.ts'
+import { revokedBy, revokedByMerge } from './merge/revoked-by.ts'
 import { isInUse, waitsFor } from './merge/used-queues.ts'
 import type {
   ChangeQueue,
@@ -25,7 +26,7 @@ import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
-import { isRemoval, type Revoked } from './state/recent-definitions.ts'
+import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
 import { hasCapability } from './upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from './users/old-password.ts'
@@ -172,26 +173,12 @@ export function noteDefinition(state: MetadataState, { command, proposer, sequen
     return
   }
   const isFleeting = isRemoval(definition) && !exists(state, definition)
-  const seen = isMerged ? command.seen : [`${proposer} ${sequence}`]
-  state.recent.note(definition, index, seen, isFleeting, revokedBy(state, command))
-}
-
-function revokedBy(state: MetadataState, command: Command): Revoked {
-  if (command.kind !== 'mergeDefinition') {
-    const replaced = replacedPassword(state, command)
-    return replaced === undefined || replaced === '' ? {} : { passwords: [replaced] }
+  if (isMerged) {
+    state.recent.note(definition, index, command.seen, isFleeting, revokedByMerge(state, command))
+    return
   }
-  const { formerPasswords = [], deletionId, isRecreated } = command
-  const hashes = new Set([...formerPasswords, ...(revokedBy(state, command.command).passwords ?? [])])
-  const recorded = state.recent.get(definitionKey(command.command) ?? '')?.formerPasswords ?? []
-  return { passwords: [...hashes].filter((hash) => !recorded.includes(hash)), deletionId, isRecreated }
-}
-
-function replacedPassword({ users }: MetadataState, command: Command): string | undefined {
-  if (command.kind === 'endPasswordOverlap') return users.get(command.name)?.oldPassword?.hash
-  if (command.kind !== 'addUser' && command.kind !== 'changePassword' && command.kind !== 'deleteUser') return undefined
-  const hash = users.get(command.name)?.passwordHash
-  return command.kind !== 'deleteUser' && command.passwordHash === hash ? undefined : hash
+  const id = `${proposer} ${sequence}`
+  state.recent.note(definition, index, [id], isFleeting, revokedBy(state, command, id))
 }
 
 /** MERGE-4. A standby site can be promoted, so its disc nodes count too. */

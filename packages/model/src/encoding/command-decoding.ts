@@ -312,7 +312,7 @@ const READERS: Readers = {
   advanceSwitchover: (command) => readAdvanceSwitchover(embedded<'AdvanceSwitchover'>(command.advanceSwitchover)),
   mergeDefinition(command) {
     const message = embedded<'MergeDefinition'>(command.mergeDefinition)
-    const { seen, isRecreated, formerPasswords, deletionId } = message
+    const { seen, isRecreated, formerPasswords, deletionId, hasSameTags, passwordChangeId } = message
     const side = message.side.map((member) => readNode(embedded<'NodeIncarnation'>(member)))
     return {
       kind: 'mergeDefinition',
@@ -322,6 +322,8 @@ const READERS: Readers = {
       side,
       ...(formerPasswords.length > 0 && { formerPasswords }),
       ...(typeof deletionId === 'string' && { deletionId }),
+      ...(typeof hasSameTags === 'boolean' && { hasSameTags }),
+      ...(typeof passwordChangeId === 'string' && { passwordChangeId }),
     }
   },
   settleDefinitions(command) {

@@ -73,9 +73,19 @@ const WRITERS: Writers = {
   clearParameter: (command) => ({ clearParameter: command }),
   enableFeatureFlag: (command) => ({ enableFeatureFlag: command }),
   enableAllFeatureFlags: ({ names, nodes }) => ({ enableAllFeatureFlags: { names: [...names], nodes: [...nodes] } }),
-  mergeDefinition({ command, seen, isRecreated, side, formerPasswords = [], deletionId = null }) {
+  mergeDefinition({ command, seen, isRecreated, side, ...carried }) {
+    const { formerPasswords = [], deletionId = null, hasSameTags = null, passwordChangeId = null } = carried
     const lists = { seen: [...seen], side: [...side], formerPasswords: [...formerPasswords] }
-    return { mergeDefinition: { command: writeCommand(command), isRecreated, deletionId, ...lists } }
+    return {
+      mergeDefinition: {
+        command: writeCommand(command),
+        isRecreated,
+        deletionId,
+        hasSameTags,
+        passwordChangeId,
+        ...lists,
+      },
+    }
   },
   settleDefinitions: (command) => ({ settleDefinitions: command }),
   standbyUp: (command) => ({ standbyUp: { ...command, featureFlags: [...command.featureFlags] } }),

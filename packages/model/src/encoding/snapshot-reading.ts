@@ -219,11 +219,18 @@ function enterRecent(state: MetadataState, reader: WireReader): void {
     deletionId,
     deletedAt,
     formerPasswords: hashes,
+    hasSameTags,
+    passwordChangeId,
+    passwordChangedAt,
   } = RecentDefinition.decode(reader, reader.uint32())
   const known = { command: readCommand(embedded<'Command'>(command)), changedAt: wireInteger(changedAt) }
   const deletion = deletionId ? { id: deletionId, changedAt: wireInteger(deletedAt ?? 0) } : undefined
   const formerPasswords = hashes.length === 0 ? undefined : hashes
-  state.recent.restore({ ...known, seen, isNew, isRecreated, deletion, formerPasswords })
+  const passwordChange = passwordChangeId
+    ? { id: passwordChangeId, changedAt: wireInteger(passwordChangedAt ?? 0) }
+    : undefined
+  const ofUser = { formerPasswords, hasSameTags: hasSameTags ?? undefined, passwordChange }
+  state.recent.restore({ ...known, seen, isNew, isRecreated, deletion, ...ofUser })
 }
 
 /** Returns the definition of the policy that a record names, if any. Throws if that policy does not exist. */

@@ -127,10 +127,15 @@ export function writeRecent({
   return { command: writeCommand(command), changedAt, seen: [...seen], isNew, isRecreated }
 }
 
-/** The state hash omits the deletion and the former passwords, because a snapshot of an earlier release lacks them. */
+/** The state hash omits what only affects a node's proposals, because a snapshot of an earlier release lacks it. */
 function writeRecentWithDeletion(definition: RecentDefinition): Written<'RecentDefinition'> {
-  const { deletion, formerPasswords = [] } = definition
-  const written = { ...writeRecent(definition), formerPasswords: [...formerPasswords] }
+  const { deletion, formerPasswords = [], hasSameTags, passwordChange } = definition
+  const written = {
+    ...writeRecent(definition),
+    formerPasswords: [...formerPasswords],
+    ...(hasSameTags !== undefined && { hasSameTags }),
+    ...(passwordChange && { passwordChangeId: passwordChange.id, passwordChangedAt: passwordChange.changedAt }),
+  }
   return deletion === undefined ? written : { ...written, deletionId: deletion.id, deletedAt: deletion.changedAt }
 }
 

@@ -52,6 +52,7 @@ export function asRecord(state: MetadataState, merged: MergeDefinition): MergeDe
     const user = users.get(command.name)
     return {
       ...record,
+      passwordChangeId: recent.get(keyOf('user', command.name))?.passwordChange?.id,
       command: user === undefined ? { kind: 'deleteUser', name: command.name } : { kind: 'addUser', ...user },
     }
   }

@@ -59,6 +59,7 @@ class Sides {
     if (this.sides.length === 1) return
     const [{ metadata: lost }] = this.sides.splice(from % this.sides.length, 1)
     const winner = this.sides[into % this.sides.length]
+    winner.metadata = Metadata.restore(winner.metadata.snapshot())
     const prepare = () => winner.metadata.prepareMerge(lost.recentDefinitions(), lost.mergeOrigin())
     for (const _node of ['first', 'second']) {
       const { proposed } = prepare()
@@ -160,6 +161,23 @@ test('MERGE-6: deleting a vhost revokes its grants after they were merged into a
   const sides = run(['addUser'], [...steps, ['change', 2, 'deleteVhost'], ['merge', 0, 0], ['merge', 1, 0]])
   expect(sides.revoked.size).toBe(1)
   expect(sides.restored()).toEqual([])
+})
+
+test.each([
+  ['stays if the others changed only the password', ['changePassword'], ['changePassword'], 1],
+  ['goes if the first losing side has set the tags', ['setTags', 'changePassword'], ['changePassword'], 0],
+  ['goes if the first winning side has set the tags', ['changePassword'], ['setTags', 'changePassword'], 0],
+])("MERGE-6: after two merges, a third side's new tag %s", (_, onFirst, onSecond, count) => {
+  const steps = [['split', 0], ['split', 0], ...changes(2, onFirst), ...changes(1, onSecond), ['change', 0, 'setTags']]
+  const sides = run(WITH_ACCESS, [...steps, ['merge', 2, 1], ['merge', 1, 0]])
+  expect(sides.sides[0].metadata.user(name).tags).toHaveLength(count)
+})
+
+test("MERGE-6: no password remains if each side has learned that the other's was replaced", () => {
+  const twoPasswords = [['split', 0], ...changes(0, ['changePassword']), ...changes(1, ['changePassword'])]
+  const replaced = [['split', 0], ['split', 1], ...changes(2, ['changePassword']), ...changes(3, ['changePassword'])]
+  const sides = run(WITH_ACCESS, [...twoPasswords, ...replaced, ['merge', 3, 0], ['merge', 2, 1], ['merge', 1, 0]])
+  expect(sides.sides[0].metadata.user(name).passwordHash).toBe('')
 })
 
 test('MERGE-2: no order of splits and merges restores access', async () => {

@@ -84,8 +84,10 @@ export function prepareMerge(
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
     const { formerPasswords: hashes = [] } = merged
-    const hasSameTags = hashes.length === lost.seen.length && hashes.length < SEEN_MAX
-    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags }
+    // A record of 0.7.0 does not state it. The tags are the same if each of its changes has replaced a password.
+    const onlySetsPasswords = hashes.length === lost.seen.length && hashes.length < SEEN_MAX
+    const hasSameTags = merged.hasSameTags ?? onlySetsPasswords
+    const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags, fork }
     const widensAccess =
       liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)
     const revocation = isConflict || isOutdated || widensAccess ? asRevocation(state, merged, user) : undefined

@@ -103,6 +103,28 @@ describe('conflicting changes of a user (MERGE-2)', () => {
     expect(partition.won.metadata.user('al')).toEqual({ name: 'al', passwordHash, tags })
   })
 
+  test.each([
+    ['the losing side has returned to an earlier one', ['two'], ['one'], [], 'one'],
+    ['the losing side has replaced one that was set again', ['two', 'one'], ['two'], [], 'two'],
+    ['the winning side has returned to an earlier one', ['two'], [], ['one'], 'one'],
+    ['both sides still have one that was set again', ['two', 'one'], [], [], 'one'],
+  ])('leave the latest password if %s', (_, before, onLost, onWon, passwordHash) => {
+    const whole = currentCluster([hare, mole])
+    for (const command of [addUser('one'), ...before.map(setPassword)]) whole.do(command)
+    const partition = new Partition(whole)
+    for (const command of [...onLost.map(setPassword), setTags('a')]) partition.lost.do(command)
+    for (const command of [...onWon.map(setPassword), setTags('b')]) partition.won.do(command)
+    partition.merge()
+    expect(partition.won.metadata.user('al').passwordHash).toBe(passwordHash)
+  })
+
+  test("keep the winning side's new tag if a file of 0.7.0 has only a new password", () => {
+    const partition = partitionWith([setPassword('two')], [setTags('monitoring')])
+    const definitions = partition.lost.metadata.recentDefinitions()
+    partition.merge(definitions.map(({ hasSameTags: _tags, passwordChangeId: _id, ...old }) => old))
+    expect(partition.won.metadata.user('al')).toMatchObject({ passwordHash: 'two', tags: ['monitoring'] })
+  })
+
   test('delete a user that was recreated before the partition', () => {
     const whole = currentCluster([hare, mole])
     for (const command of [addUser('one'), ...recreate('two')]) whole.do(command)

@@ -11,6 +11,7 @@ import { compilePattern } from '../patterns/pattern.ts'
 import type { Command, MergeDefinition } from '../schema/command.ts'
 import type { OldPassword, UserRecord } from '../schema/record.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
+import { type RecentDefinition, SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from '../users/old-password.ts'
@@ -20,18 +21,21 @@ export interface LostUser {
   readonly formerPasswords: readonly string[]
   /** The losing side deleted the user and added it again, and the winning side lacks that deletion. */
   readonly isReplaced: boolean
-  /** Each of the losing side's changes replaced the password, so that side has removed no tag. */
+  /** None of the losing side's changes has set the tags. */
   readonly hasSameTags: boolean
+  /** The first Raft index at which the two histories may differ. */
+  readonly fork: number
 }
 
 /** Returns a definition that takes effect despite a conflict, or undefined if `merged` revokes nothing. */
 export function asRevocation(
   state: MetadataState,
   merged: MergeDefinition,
-  { formerPasswords, isReplaced, hasSameTags }: LostUser,
+  lost: LostUser,
 ): MergeDefinition | undefined {
   const { users, recent } = state
   const { command } = merged
+  const { isReplaced, hasSameTags } = lost
   if (recent.hasLastChangeOf(merged)) return undefined
   const own = recent.get(definitionKey(command) ?? '')
   const unseen = (own?.seen ?? []).filter((change) => !merged.seen.includes(change))
@@ -46,15 +50,50 @@ export function asRevocation(
   const isAnotherUser = own?.deletion !== undefined && unseen.includes(own.deletion.id)
   if (command.kind === 'deleteUser') return isAnotherUser ? undefined : overriding
   if (isReplaced && !isAnotherUser) return overriding
-  const isFormer = formerPasswords.includes(user.passwordHash) && !own?.formerPasswords?.includes(command.passwordHash)
-  const { passwordHash } = isFormer ? command : user
+  const ownPassword = { passwordHash: user.passwordHash, passwordChangeId: own?.passwordChange?.id }
+  const lostPassword = { passwordHash: command.passwordHash, passwordChangeId: merged.passwordChangeId }
+  const { passwordHash, passwordChangeId } = remainingPassword(ownPassword, lostPassword, own, merged, lost)
+  const isFormer = passwordHash !== user.passwordHash
   const tags = user.tags.filter((tag) => isAnotherUser || hasSameTags || command.tags.includes(tag))
   const oldPassword = isAnotherUser && !isFormer ? user.oldPassword : commonOldPassword(user, command, passwordHash)
   const left = withOldPassword({ name: user.name, passwordHash, tags }, oldPassword)
   const isSame = passwordHash === user.passwordHash && tags.length === user.tags.length
   if (isSame && hasSameOldPassword(user, left)) return undefined
   const { deletionId: _deletionId, ...kept } = overriding // The winning side's user stays, and so does its own deletion.
-  return { ...kept, command: { kind: 'addUser', ...left }, isRecreated: false }
+  return { ...kept, command: { kind: 'addUser', ...left }, isRecreated: false, passwordChangeId }
+}
+
+interface Password {
+  readonly passwordHash: string
+  readonly passwordChangeId: string | undefined
+}
+
+const NO_PASSWORD: Password = { passwordHash: '', passwordChangeId: undefined }
+
+/** `record` is the winning side's record of the user. */
+function remainingPassword(
+  own: Password,
+  lost: Password,
+  record: RecentDefinition | undefined,
+  { seen }: MergeDefinition,
+  { formerPasswords, fork }: LostUser,
+): Password {
+  if (own.passwordHash === lost.passwordHash || !formerPasswords.includes(own.passwordHash)) return own
+  if (record?.formerPasswords?.includes(lost.passwordHash) !== true) return lost
+
+  // Each side has replaced the other's hash. A hash stays only if it was set by a change that the other side lacks.
+  const { passwordChange, command } = record
+  if (passwordChange !== undefined && passwordChange.changedAt >= fork && lacks(seen, passwordChange.id)) return own
+  if (!lacks(record.seen, lost.passwordChangeId)) return NO_PASSWORD
+  // Ending an overlap and returning to its old password are two choices of a password, so the winning side's applies.
+  if (command.kind === 'endPasswordOverlap') return own
+  const isSetAfterReplacement = formerPasswords.includes(lost.passwordHash)
+  return isSetAfterReplacement ? lost : NO_PASSWORD
+}
+
+/** False if that cannot be told: the change is not on record, or the list may have lost its oldest entries. */
+function lacks(seen: readonly string[], change: string | undefined): boolean {
+  return change !== undefined && seen.length < SEEN_MAX && !seen.includes(change)
 }
 
 /** Returns the password beside `currentHash` that both sides accept, for as long as both accept it. */

@@ -349,6 +349,7 @@ const mergeCommand: fc.Arbitrary<Command> = fc
     isRecreated,
     side,
     ...(seen === 0 && { formerPasswords: ['hash'], deletionId: 'deletion' }),
+    ...(seen <= 1 && { hasSameTags: seen === 0, passwordChangeId: 'change' }),
   }))
 
 /** Commands about exchanges, queues and bindings twice as often as the others. */

@@ -346,6 +346,10 @@ export interface MergeDefinition {
   readonly formerPasswords?: readonly string[]
   /** MERGE-6. The change by which the losing side deleted the user or vhost, and so its permissions. */
   readonly deletionId?: string
+  /** MERGE-6. None of the losing side's changes has set the user's tags. Absent if that is unknown. */
+  readonly hasSameTags?: boolean | undefined
+  /** MERGE-6. The change that set the user's password, if it is on record. */
+  readonly passwordChangeId?: string | undefined
 }
 
 /** Reports that all members have the log up to `upTo`, so the changes before it never need merging. */

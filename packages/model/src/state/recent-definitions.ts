@@ -30,6 +30,10 @@ export interface RecentDefinition {
   readonly deletion?: { readonly id: string; readonly changedAt: number } | undefined
   /** The password hashes that a user's recorded changes have replaced. They too only affect what a node proposes. */
   readonly formerPasswords?: readonly string[] | undefined
+  /** No recorded change has set the user's tags. Undefined if a change comes from a release that did not record that. */
+  readonly hasSameTags?: boolean | undefined
+  /** The recorded change that set the user's current password. It tells a hash that was set again from a replaced one. */
+  readonly passwordChange?: { readonly id: string; readonly changedAt: number } | undefined
 }
 
 /** What a change has revoked, beyond what its command shows. */
@@ -40,6 +44,10 @@ export interface Revoked {
   readonly deletionId?: string | undefined
   /** A merge deletes the user or vhost and adds it again, so an earlier deletion is no longer the last. */
   readonly isRecreated?: boolean
+  /** As in `RecentDefinition`, for this change and those that were merged with it. */
+  readonly hasSameTags?: boolean | undefined
+  /** The change that set the password which the user has afterwards. */
+  readonly passwordChangeId?: string | undefined
 }
 
 /** The most definitions to remember that were created and deleted again. */
@@ -139,7 +147,12 @@ export class RecentDefinitions {
         : command.kind === 'addUser' || (wasDeleted && revoked.isRecreated === true)
     const earlier = known?.formerPasswords
     const formerPasswords = passwords.length === 0 ? earlier : [...(earlier ?? []), ...passwords].slice(-SEEN_MAX)
-    this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated, deletion, formerPasswords })
+    const ofUser = {
+      formerPasswords,
+      hasSameTags: hasSameTagsAfter(known, revoked),
+      passwordChange: passwordChangeAfter(known, revoked, changedAt),
+    }
+    this.#enter(key, { command, changedAt, seen: names, isNew, isRecreated, deletion, ...ofUser })
     const [oldest] = this.#fleeting.size > FLEETING_MAX ? this.#fleeting : []
     if (oldest !== undefined) this.#forget(oldest)
   }
@@ -211,6 +224,20 @@ function lastDeletion(
   if (!deletes(known.command)) return isRecreated === true ? undefined : known.deletion
   const id = command.kind === 'addUser' || command.kind === 'addVhost' ? known.seen.at(-1) : undefined
   return id === undefined ? undefined : { id, changedAt: known.changedAt }
+}
+
+function hasSameTagsAfter(known: RecentDefinition | undefined, { hasSameTags }: Revoked): boolean | undefined {
+  if (known === undefined || known.hasSameTags === true) return hasSameTags
+  return hasSameTags === false ? false : known.hasSameTags
+}
+
+function passwordChangeAfter(
+  known: RecentDefinition | undefined,
+  { passwordChangeId: id }: Revoked,
+  changedAt: number,
+): RecentDefinition['passwordChange'] {
+  if (id === undefined) return undefined
+  return id === known?.passwordChange?.id ? known.passwordChange : { id, changedAt }
 }
 
 function makes({ kind }: Command): boolean {

@@ -25,10 +25,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', MODEL_TEST, {
     'conflict-restores-a-deleted-user': ['isAnotherUser ? undefined : overriding', 'undefined', 'MERGE-2'],
-    'conflict-restores-a-former-password': [
-      'isFormer = formerPasswords.includes(user.passwordHash)',
-      'isFormer = false',
-    ],
+    'conflict-restores-a-former-password': ['!formerPasswords.includes(own.passwordHash)', 'true'],
     'conflict-restores-a-tag': ['hasSameTags || command.tags.includes(tag)', 'true'],
     'conflict-restores-a-permission': ['restrictedPermissions(state, command)', 'undefined'],
     'merge-lifts-a-topic-restriction': ['changedAt >= since', 'false'],
@@ -37,13 +34,20 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'conflict-restores-an-old-password': ['isAnotherUser && !isFormer', 'true', 'MERGE-2'],
     'conflict-extends-an-overlap': ['Math.min(acceptedUntilMs', 'Math.max(acceptedUntilMs'],
   }),
-  ...faultsIn('merge', 'packages/model/src/merge-definition.ts', 'test/sim/metadata.test.ts', {
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-by.ts', 'test/sim/metadata.test.ts', {
     'third-side-restores-a-former-password': ['new Set([...formerPasswords, ', 'new Set([', 'MERGE-6'],
   }),
   ...faultsIn('merge', 'packages/model/src/merge/carried-revocations.ts', SIDES_TEST, {
     'third-side-restores-a-tag': [' || recent.hasLastChangeOf(merged)) return', ' || true) return', 'MERGE-6'],
     'third-side-restores-a-permission-of-a-deleted-user': ['userDeletion ?? ', '', 'MERGE-6'],
     'third-side-restores-a-permission-in-a-deleted-vhost': [' ?? vhostDeletion', '', 'MERGE-6'],
+  }),
+  ...faultsIn('merge', 'packages/model/src/merge/revoked-access.ts', SIDES_TEST, {
+    'password-that-each-side-replaced-stays': [
+      'lost.passwordChangeId)) return NO_PASSWORD',
+      'lost.passwordChangeId)) return own',
+      'MERGE-6',
+    ],
   }),
   ...faultsIn('merge', 'packages/model/src/state/recent-definitions.ts', SIDES_TEST, {
     'resolved-conflict-passes-for-the-losing-version': [', own + JOINED + seen.at(-1)]', ']', 'MERGE-6'],
@@ -68,6 +72,9 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('merge', 'packages/streams/src/salvage/other-replicas.ts', STREAM_TEST, {
     'name-of-another-replica-is-not-recognised': ['.toSpliced(1, 1)', '', 'REPUBLISH-4'],
+  }),
+  ...faultsIn('merge', 'packages/streams/src/replica/save-tail.ts', STREAM_TEST, {
+    'chunks-after-damage-raise-the-common-sequence': ['if (followsDamage)', 'if (false)', 'REPUBLISH-4'],
   }),
   ...faultsIn('merge', REPUBLISHER, STREAM_TEST, {
     'stream-message-is-lost-to-a-faster-publisher': [
