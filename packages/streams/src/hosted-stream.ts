@@ -90,7 +90,7 @@ export class HostedStream {
       const reason = this.#reasonOfEarlierRefusal(from, message)
       if (service === undefined || reason !== undefined) this.#refuse(from, address, message, reason)
       // The publishers of a node that was down may have used these ids again.
-      else if (message.kind === 'batch' && this.#isDown(from, message))
+      else if (message.kind === 'batch' && this.#isDown(from, message) && service.intake.isNew(from, message))
         this.#refuse(from, address, message, SENDER_IS_DOWN)
       else service.receive(from, message, bytes)
     })

@@ -169,6 +169,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
         targetGroupSize: config.isReconciling ? config.targetGroupSize : undefined,
       },
       proposalFilters: proposalFiltersOf(config, definitions),
+      isStarting: () => definitions()?.isStarting ?? true,
     },
     raftLog: { spareBytes: RAFT_SPARE_BYTES },
     messageLog: { memoryBytes: config.messageMemoryBytes },
@@ -219,7 +220,9 @@ function openServices(
   broker.hasOwnMemoryAlarm = () => resources.alarms.includes('memory')
   const spareDiskBytes = (): number =>
     (resources.diskFreeBytes ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(limits)
-  broker.directory.dispatcher.waiting.space.spareDiskBytes = spareDiskBytes
+  const { space } = broker.directory.dispatcher.waiting
+  space.spareDiskBytes = spareDiskBytes
+  space.bytesMax = config.waitingBytesMax
   broker.directory.standby.replicas.capacity.resources = () => ({
     hasMemoryAlarm: resources.alarms.includes('memory'),
     hasDiskAlarm: resources.alarms.includes('disk'),

@@ -50,7 +50,7 @@ import { dormantAfterMs, lowerSlices, messageLogSizes, STREAM_SIZES, UNSYNCED_BY
 
 const RAFT_LOG_SIZES = { reserveBytes: 10_000, spareBytes: 0 }
 /** With the smaller size, a node that was down often catches up from a snapshot. */
-const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
+export const SNAPSHOT_LOG_BYTES = [3_000, 1_000_000]
 const JOIN_RETRY_MS = 100
 const RESTART_MS_MAX = 1_000
 const RESTORE_REPORT = /restored from an older copy/
@@ -247,13 +247,19 @@ export class SimNode {
    * durable.
    */
   crash(): void {
-    for (const node of this.group) node.#crash()
+    for (const node of this.group) node.#crash(true)
   }
 
-  #crash(): void {
+  /** Like `crash`, but the other nodes get no evidence of the exit (EXIT-1). */
+  losePower(): void {
+    for (const node of this.group) node.#crash(false)
+  }
+
+  #crash(closesConnections: boolean): void {
     if (!this.process.isAlive) return
     this.#world.note('crash', this.id)
     this.process.crash()
+    if (closesConnections) this.#options.control.exited(this.process)
     this.#disk = this.#world.chance(0.5) ? this.#disk.crash() : this.#disk.restart()
     this.repairDisk()
     this.#lanes.listener = undefined
@@ -507,9 +513,10 @@ export class SimNode {
     onStreamStore(streams.store)
     onStop('clients', () => this.#ended())
     const idleMs = hooks.brokerOptions === undefined ? dormantAfterMs(random) : DEFAULT_BROKER_CONFIG.dormantAfterMs
+    const limits = { unsyncedBytesMax: UNSYNCED_BYTES_MAX, dormantAfterMs: idleMs }
     const broker = openBroker({
       extensions: [MqttService],
-      config: { ...DEFAULT_BROKER_CONFIG, unsyncedBytesMax: UNSYNCED_BYTES_MAX, dormantAfterMs: idleMs },
+      config: { ...DEFAULT_BROKER_CONFIG, ...limits, ...hooks.brokerConfig },
       secrets: { fill: (bytes) => bytes.set(bytes.map(() => random.below(256))) },
       hash: { verify: (_hash, password) => password === 'guest' },
       watchEndings: hooks.onGone && ((...gone) => world.hasWorkloadEnded || hooks.onGone?.(this, messageLog, ...gone)),
