@@ -157,3 +157,15 @@ test.each([
   await noteUnforkedHistory(disk, { lineages })
   expect((await readLostHistory(disk))?.hasNotForked).toBe(expected)
 })
+
+test.each([
+  ['no history', undefined],
+  ['an unforked history', { ...HISTORY, hasNotForked: true }],
+  ['an unforked history that it has saved', { ...HISTORY, hasNotForked: true, dropped: [] }],
+])('WIPED-5: a replaced node with %s on its disk salvages although one side has continued', async (_case, older) => {
+  const disk = new MemoryDisk()
+  if (older !== undefined) await writeHistory(disk, older)
+  await rememberHistory(disk, { self: 'self', lineage: 4, incarnation: 7, metadata: undefined, wasReplaced: true })
+  await noteUnforkedHistory(disk, { lineages: [{ lineage: 4 }, { lineage: 5, isExclusive: true }] })
+  expect((await readLostHistory(disk)).hasNotForked).toBeUndefined()
+})

@@ -40,6 +40,8 @@ export interface LostHistory extends LostSites {
   readonly divergedAt?: number | undefined
   /** The cluster has continued this history while the node served no client, so the node has nothing of its own (PLAN-9). */
   readonly hasNotForked?: true
+  /** An empty node has taken this one's place, so the cluster lacks the queues that only this node had (WIPED-5). */
+  readonly wasReplaced?: true
   /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
   /** The members that were running on the losing side at its end. */
@@ -112,10 +114,12 @@ interface HistoryToLeave {
 
 export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Promise<void> {
   const older = await readLostHistory(disk)
+  const replaced = leaving.wasReplaced === true ? ({ wasReplaced: true } as const) : undefined
   if (older !== undefined) {
     // Salvage has not finished, so the node has accepted no messages since, and the older record still describes the
     // log.
-    if (older.dropped !== undefined) await writeHistory(disk, { ...older, isLeftAgain: true })
+    if (older.dropped !== undefined) await writeHistory(disk, { ...older, ...replaced, isLeftAgain: true })
+    else if (replaced !== undefined) await writeHistory(disk, { ...older, ...replaced })
     return
   }
   const { self, lineage, incarnation, metadata } = leaving
@@ -155,6 +159,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     allQueues,
     part: 0,
     ...sites,
+    ...replaced,
   })
 }
 
@@ -228,7 +233,8 @@ export async function noteUnforkedHistory(disk: Disk, { lineages }: Pick<Metadat
   if (history === undefined) return
   const { hasNotForked: noted, ...rest } = history
   // A node that has left its cluster again may have to rejoin a history that has forked after all.
-  const hasNotForked = history.divergedAt === undefined && hasOnlyFallenBehind(history.lineage, lineages)
+  const mayHaveMore = history.divergedAt !== undefined || history.wasReplaced === true
+  const hasNotForked = !mayHaveMore && hasOnlyFallenBehind(history.lineage, lineages)
   if (hasNotForked !== (noted === true)) await writeHistory(disk, { ...rest, ...(hasNotForked && { hasNotForked }) })
 }
 

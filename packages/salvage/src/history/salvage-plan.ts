@@ -15,7 +15,8 @@
  * PLAN-8 After a divergence, a member of the sync set may have forgotten messages, so PLAN-1 does not hold. The leader's
  * log says which messages the queue has never had (POSITION-4).
  * PLAN-9 If only one node of a pair has continued, the other returns like any member that was down. It saves nothing, or
- * consumed messages would come again, unless a policy has promoted a mirror that was not in sync.
+ * consumed messages would come again, unless a policy has promoted a mirror that was not in sync, or an empty node has
+ * replaced it (WIPED-5).
  */
 
 import { restartIndexOf } from '@warren/broker'
