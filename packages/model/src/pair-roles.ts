@@ -77,7 +77,7 @@ export function tieBreakerRecord(name: NodeName): SetParameter {
 }
 
 /** The ram nodes that were running when the disc nodes stopped, and have not been reached since. */
-export function unreachedRamNodes(metadata: PairMetadata): readonly NodeId[] {
+export function unreachedRamNodes(metadata: Pick<PairMetadata, 'parameter'>): readonly NodeId[] {
   const ids = parseJson(metadata.parameter(UNREACHED)?.value ?? '[]')
   return Array.isArray(ids) ? ids : []
 }

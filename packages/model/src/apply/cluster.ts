@@ -1,6 +1,7 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import { followsOldRule } from '../formats/old-rules.ts'
+import { unreachedRamNodes, unreachedRecord } from '../pair-roles.ts'
 import type {
   Bootstrap,
   EnableAllFeatureFlags,
@@ -12,7 +13,8 @@ import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
-import type { MetadataState } from '../state/state.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { rewriteForFlag } from './formats/flag-rewrites.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
@@ -94,6 +96,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target)
 
+    if (takesOver === true) recordUnreachedRamNodes(target)
     const isOrdered = !followsOldRule(state.featureFlags, 'successorsAreUnordered')
     const mayReturn =
       apart !== undefined && apart.length > 0 && !followsOldRule(state.featureFlags, 'unreachableIsDown')
@@ -109,6 +112,22 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
   // No member runs after a forced start or a promotion, so none can be declared down for the stall.
   const isForced = takesOver === true || promotesSite === true
   return isForced ? change((target) => performAll(steps(target))) : changeInSteps(steps)
+}
+
+/** PAIR-7. A forced start marks every member as down, although the ram nodes of a pair may be serving alone. */
+function recordUnreachedRamNodes(target: Change): void {
+  const { featureFlags, members, parameters } = target.state
+  const primary = [...members.values()].filter(({ isStandby }) => !isStandby)
+  if (!hasCapability(featureFlags, 'safePairs') || primary.filter(({ role }) => role === 'disc').length > 2) return
+
+  const recorded = unreachedRamNodes({ parameter: (place) => parameters.get(parameterKey(place)) })
+  const unreached = primary.filter(
+    ({ id, role, firstNode, running }) =>
+      role === 'ram' && firstNode === undefined && (running || recorded.includes(id)),
+  )
+  if (unreached.length === 0) return
+  const { kind: _kind, ...record } = unreachedRecord(unreached.map(({ id }) => id))
+  target.putParameter(record)
 }
 
 /** The nodes that keep running in a new lineage. Only in a pair can the starter's node group follow it (LINEAGE-3). */
