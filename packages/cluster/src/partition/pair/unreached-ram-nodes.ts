@@ -2,8 +2,9 @@
  * Tracks the ram nodes that may still be serving clients alone, with the users and permissions that they had when the
  * last disc node exited (PAIR-6).
  *
- * PAIR-7 A disc node confirms no revocation of access until it has reached those nodes, or they have been forgotten. The
- * change is applied nevertheless. A ram node stops serving alone as soon as it receives a heartbeat of the new incarnation.
+ * PAIR-7 A disc node confirms no revocation of access until it has reached those nodes, or they have been forgotten. A ram
+ * node follows the Raft leader's record of them. The change is applied nevertheless. A ram node stops serving alone as
+ * soon as it receives a heartbeat of the new incarnation.
  */
 import { fail, type NodeId } from '@warren/kernel'
 import { type Command, type MemberRecord, type Metadata, unreachedRamNodes } from '@warren/model'
@@ -24,6 +25,7 @@ export class UnreachedRamNodes {
 
   /** Only a response shows that a node knows of this incarnation. Its heartbeats may still describe the previous one. */
   tick(): void {
+    if (this.#host.self.role !== 'disc') return
     for (const { id } of this.#candidates()) {
       if (!this.#host.canReach(id) || this.#asked.has(id)) continue
       this.#asked.add(id)
@@ -35,13 +37,17 @@ export class UnreachedRamNodes {
   }
 
   list(): readonly MemberRecord[] {
-    const { metadata } = this.#host
-    return this.#candidates().filter(({ id, running }) => running || unreachedRamNodes(metadata).includes(id))
+    const { self, metadata } = this.#host
+    const isDisc = self.role === 'disc'
+    return this.#candidates().filter(
+      ({ id, running }) => (isDisc && running) || unreachedRamNodes(metadata).includes(id),
+    )
   }
 
   /** Returns the callback with which `command` is to be proposed. */
   guard(command: Command, done: ProposeDone): ProposeDone {
-    if (!mayRevoke(command) || this.list().length === 0) return done
+    // The list may still be empty on a ram node, whose proposal can wait for the disc node's start.
+    if (!mayRevoke(command) || this.#candidates().length === 0) return done
     if (!this.#hasUnconfirmed && !revokes(this.#host.metadata, command)) return done
     return (outcome) => {
       const names = this.list().map(({ name }) => name)
@@ -55,9 +61,9 @@ export class UnreachedRamNodes {
   /** An additional node of a node group does not count, because it ends with its first node. */
   #candidates(): readonly MemberRecord[] {
     const { self, metadata } = this.#host
-    if (self.role !== 'disc') return []
     return [...metadata.members()].filter(
-      ({ id, role, firstNode }) => role === 'ram' && firstNode === undefined && !this.#reached.has(id),
+      ({ id, role, firstNode }) =>
+        role === 'ram' && firstNode === undefined && id !== self.id && !this.#reached.has(id),
     )
   }
 }
