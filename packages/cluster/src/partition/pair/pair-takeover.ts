@@ -145,9 +145,11 @@ export class PairTakeover {
     const hasExited = view.isOtherOff && !this.#isDeclaredOff
     const reason = reasonOf(view, this.#isDeclaredOff)
     host.log.warn('continuing without the other disc node', { node: name, reason, from: host.lineage, to: lineage })
+    // A node with `autoheal` does not follow these rules, and may continue too (MIXED-4).
+    const isExclusive = hasExited || !host.mayPeerStartLineage()
     // A node that has not exited may only be stalled, and then returns with its transient queues.
     host.startOwnLineage(lineage, {
-      isExclusive: true,
+      ...(isExclusive && { isExclusive }),
       apart: running && !hasExited ? [{ node: id, incarnation }] : [],
     })
   }
