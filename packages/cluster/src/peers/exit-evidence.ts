@@ -4,6 +4,7 @@
  * EXIT-1 Only the orderly end of an idle connection is evidence. A kernel sends that for a process that exits or is
  * killed. A firewall sends only resets, and a frozen process or a machine without power sends nothing.
  * EXIT-2 An exit counts only if this node is current when it sees it. The peer may otherwise have continued alone first.
+ * The time for which the machine was suspended counts against the lease.
  * EXIT-3 The evidence is void once the same incarnation responds again, because a proxy may close an idle connection too.
  */
 import type { NodeId } from '@warren/kernel'

@@ -37,6 +37,7 @@ import { PeerBook } from './peer-book.ts'
 import { PeerClocks } from './peer-clocks.ts'
 import { PeerRequests } from './peer-requests.ts'
 import { MISSED_HEARTBEATS_MAX, PeerSettings } from './peer-settings.ts'
+import { SuspendedTime } from './suspended-time.ts'
 
 interface PeerWatchOptions {
   readonly self: LocalMember
@@ -74,6 +75,7 @@ export class PeerWatch {
   readonly exits = new ExitEvidence()
   readonly settings: PeerSettings
   readonly #clocks: PeerClocks
+  readonly #suspended: SuspendedTime
   readonly #options: PeerWatchOptions
   readonly #book: PeerBook
   readonly #reachableListeners = new Set<(node: NodeId, reachable: boolean) => void>()
@@ -93,6 +95,7 @@ export class PeerWatch {
     this.#book = new PeerBook(self.id, contacts, self.firstNode, options.relocate)
     this.settings = new PeerSettings(options)
     this.#clocks = new PeerClocks(clock)
+    this.#suspended = new SuspendedTime(clock)
     this.detector = new FailureDetector({
       timeoutMs: (node) => this.settings.timeoutMs(node),
       tickMs,
@@ -226,6 +229,7 @@ export class PeerWatch {
 
   tick(nowMs: number): void {
     this.requests.tick(nowMs)
+    this.#suspended.measure(this.settings.inheritedLeaseMs)
     // The address of a container vanishes with its process, so no connection is refused.
     for (const node of this.exits.undisputed(nowMs))
       if (this.detector.isUp(node) && this.detector.incarnation(node) === this.exits.exitedIncarnation(node))
@@ -422,9 +426,14 @@ export class PeerWatch {
   }
 
   #onExitWatch(peer: NodeId, incarnation: number, state: 'open' | 'ended'): void {
+    if (state === 'open') {
+      this.exits.reopened(peer, incarnation)
+      return
+    }
+
     const nowMs = this.#options.clock.nowMs()
-    if (state === 'open') this.exits.reopened(peer, incarnation)
-    else this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs), nowMs })
+    const suspendedMs = this.#suspended.measure(this.settings.inheritedLeaseMs)
+    this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs + suspendedMs), nowMs })
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

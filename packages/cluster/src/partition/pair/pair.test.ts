@@ -30,10 +30,16 @@ function form({ discNodes = ['a', 'b'], ramNodes = [], ...options } = {}) {
     network.isolate(node.id)
     node.crash()
   }
-  return { cluster, a, b, r: rams[0], serves, reject, drop, losePower }
+  return { cluster, a, b, r: rams[0], s: rams[1], serves, reject, drop, losePower }
 }
 
 const isAlone = ({ service, id }) => service.isLeader && service.status().voters.join() === id
+
+function restart(cluster, node) {
+  node.stop()
+  node.start()
+  cluster.run(DECIDED_MS)
+}
 
 describe('two disc nodes', () => {
   test('the older node is the tie-breaker until an operator chooses the other', () => {
@@ -115,6 +121,52 @@ describe('two disc nodes', () => {
     b.lanes.listener.onExitWatch(a.id, a.incarnation, 'ended')
     cluster.run(30_000)
     expect(serves(b)).toBe(false)
+  })
+
+  test.each([0, 200])('EXIT-2: an exit does not count %i ms after a suspend that outlasted the lease', (awakeMs) => {
+    const { cluster, a, b, serves, drop } = form()
+    const { time } = cluster
+    let suspendedMs = 0
+    b.overrides = { clock: { nowMs: () => time.nowMs(), wallMs: () => time.wallMs() + suspendedMs } }
+    restart(cluster, b)
+
+    drop(a, b)
+    suspendedMs = 60_000
+    if (awakeMs > 0) cluster.run(awakeMs)
+    b.lanes.listener.onExitWatch(a.id, a.incarnation, 'ended')
+    cluster.run(DECIDED_MS)
+    expect(isAlone(b)).toBe(false)
+    expect(serves(b)).toBe(false)
+  })
+
+  test('EXIT-2: an exit counts again once a lease has passed since a step of the wall clock', () => {
+    const { cluster, a, b } = form()
+    const { time } = cluster
+    let stepMs = 0
+    b.overrides = { clock: { nowMs: () => time.nowMs(), wallMs: () => time.wallMs() + stepMs } }
+    restart(cluster, b)
+
+    stepMs = 60_000
+    cluster.run(3000)
+    a.crash()
+    cluster.run(1000)
+    expect(isAlone(b)).toBe(true)
+  })
+
+  test.each([
+    ['is cut off', undefined],
+    ['has exited', true],
+  ])('MIXED-4: if a node with autoheal %s, the lineage of the other has isExclusive %s', (failure, isExclusive) => {
+    const { cluster, a, b, drop } = form()
+    b.overrides = { partitionHandling: { kind: 'autoheal' } }
+    restart(cluster, b)
+
+    if (failure === 'has exited') b.crash()
+    else drop(a, b)
+    cluster.run(DECIDED_MS)
+    expect(isAlone(a)).toBe(true)
+    expect(a.service.current.lineages.at(-1).isExclusive).toBe(isExclusive)
+    expect(a.service.current.apart).toEqual(isExclusive ? [] : [b.id])
   })
 
   test.each(['a new idle connection', 'later heartbeats'])('EXIT-3: an exit is disproved by %s', (proof) => {
@@ -293,6 +345,36 @@ describe('one disc node and a ram node', () => {
     cluster.network.refuse(a.id, r.id)
     a.start()
     expect(a.commit(deleteGuest).ok).toBe(false)
+  })
+
+  test('PAIR-7: a ram node confirms no revocation while another one may serve alone', () => {
+    const { cluster, a, r, s, serves, drop } = form({ discNodes: ['a'], ramNodes: ['r', 's'] })
+    a.crash()
+    drop(a, r)
+    a.start()
+    cluster.run(DECIDED_MS)
+    expect(serves(r)).toBe(true)
+    expect(s.commit(addVhost('new')).ok, 'other changes are confirmed').toBe(true)
+    expect(s.commit(deleteGuest).error?.text).toContain('rabbit@r may still serve clients')
+
+    cluster.network.heal()
+    cluster.run(DECIDED_MS)
+    expect(s.commit({ kind: 'deleteVhost', name: 'new' }).ok).toBe(true)
+  })
+
+  test('PAIR-7: a forced start does not forget a ram node that may serve alone', () => {
+    const { cluster, a, r, serves, drop } = withRamNode()
+    a.crash()
+    drop(a, r)
+    a.startOver({ forget: [] })
+    cluster.run(DECIDED_MS)
+    expect(serves(r)).toBe(true)
+    expect(a.commit(addVhost('new')).ok, 'other changes are confirmed').toBe(true)
+    expect(a.commit(deleteGuest).error?.text).toContain('rabbit@r may still serve clients')
+
+    cluster.network.heal()
+    cluster.run(DECIDED_MS)
+    expect(a.commit({ kind: 'deleteVhost', name: 'new' }).ok).toBe(true)
   })
 
   test('a ram node that was stopped first does not hold up a revocation', () => {
