@@ -181,7 +181,7 @@ export class MetadataService implements MetadataAccess {
       formerHeartbeatMs: this.#options.formerHeartbeatMs,
       startsLineages: () => this.#startUp === undefined && self.role === 'disc' && this.#partition.startsOwnLineages,
       tickMs: this.#settings.tickMs,
-      isCurrent: (nowMs) => this.isCurrent(nowMs),
+      isCurrentWith: (peer, nowMs) => this.#partition.pair.includes(peer) && this.isCurrent(nowMs),
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
       onVitals: (vitals) => {

@@ -172,6 +172,7 @@ export class ScriptedNode {
         this.#record(to, { name, payload }, done, (bytes: Uint8Array) => bytes),
     },
     settings: { mayPeerStartLineage: false },
+    exits: { hasEnded: (id: string) => this.peers[id]?.isGone === true },
     detector: {
       isStalled: () => false,
       isUp: (id: string) => this.peers[id]?.isUp === true,

@@ -286,6 +286,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/consensus/visibility/visibility.test.ts',
   },
   {
+    name: 'cluster/takes-a-firewall-for-an-exit',
+    rules: ['EXIT-4'],
+    file: 'packages/cluster/src/membership/leader-duties.ts',
+    original: '!exits.hasEnded(id, incarnation)',
+    faulty: 'false',
+    test: 'packages/cluster/src/peers/exit-evidence.test.ts',
+  },
+  {
     name: 'cluster/follower-declares-a-node-down',
     rules: ['METADATA-6'],
     file: 'packages/cluster/src/membership/leader-duties.ts',

@@ -5,7 +5,7 @@
  * A member that has only missed its heartbeats gets nodeUnreachable, and nodeDown when its absence is overdue. A member
  * that has exited, has restarted or follows another lineage gets nodeDown at once (decision 0058).
  *
- * A member whose process has exited is declared down without waiting for a tick or for its lease (decision 0043).
+ * A member whose process has exited is declared down without waiting for a tick or for its lease (decision 0043, EXIT-4).
  *
  * SPLIT-1 If a disc member may continue in another lineage, the leader records that before it declares the member down.
  */
@@ -14,6 +14,7 @@ import { type Command, type MemberRecord, memberState, possibleSplitRecord } fro
 import { asReadableDeclaration, mayLackFlagAfterOutage } from '../formats/disabled-flags.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { fullDisk } from '../host/full-disk.ts'
+import { needsExitEvidence } from '../host/watched-peers.ts'
 import { replacementRecord } from '../replicas/member-replacement.ts'
 import { VoteHandover } from '../sites/vote-handover.ts'
 import type { Absences } from './absences.ts'
@@ -207,6 +208,7 @@ export class LeaderDuties {
     }
     const hasExited = this.#hasExited(member)
     if (isOnlyUnreachable && !hasExited && (this.#host.isLeased(id) || this.#handOver(id))) return
+    if (isOnlyUnreachable && hasExited && this.#mayServeBehindFirewall(member)) return
     log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere, hasExited) })
     if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)
     const mayReturn = isOnlyUnreachable && !hasExited
@@ -290,6 +292,13 @@ export class LeaderDuties {
    */
   #hasExited({ id, incarnation }: MemberRecord): boolean {
     return this.#host.detector.isGone(id, incarnation) && this.#isLostToMajority(id)
+  }
+
+  /** EXIT-4. A firewall around one node refuses the connections of all voters, but cannot end an idle one in order. */
+  #mayServeBehindFirewall(member: MemberRecord): boolean {
+    const { exits, isLeased } = this.#host
+    const { id, incarnation } = member
+    return isLeased(id) && needsExitEvidence(this.#host, member) && !exits.hasEnded(id, incarnation)
   }
 
   #isLostToMajority(id: NodeId): boolean {

@@ -5,6 +5,7 @@
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
+import { WatchedPeers } from '../host/watched-peers.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
 import { PairMonitor } from './pair/pair-monitor.ts'
@@ -42,6 +43,7 @@ export class PartitionMonitor {
   readonly #lineageCheck: LineageCheck
   readonly #partitionMerge: PartitionMerge
   readonly #quorumAdvice: QuorumLossAdvice
+  readonly #watchedPeers: WatchedPeers
   #cutOffSinceMs: number | undefined = undefined
   #isRefusing = false
   /** The value of `reachesDisc` at the last `refusing` event. */
@@ -54,6 +56,7 @@ export class PartitionMonitor {
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
     this.#lineageCheck = new LineageCheck(host)
+    this.#watchedPeers = new WatchedPeers(host)
     const isCutOff = () => this.#policy.isCutOff
     this.pair = new PairMonitor(host, handling, isCutOff)
     this.#quorumAdvice = new QuorumLossAdvice(host, () => this.pair.applies)
@@ -125,6 +128,7 @@ export class PartitionMonitor {
     this.#partitionMerge.tick(nowMs, isRunning)
     this.#quorumAdvice.tick(nowMs, () => this.#election.position())
     this.promotion.tick(nowMs)
+    this.#watchedPeers.tick(this.pair.applies)
     this.pair.tick()
     if (isRunning) this.applyPolicy(nowMs)
   }

@@ -53,8 +53,8 @@ interface PeerWatchOptions {
   /** Whether this node continues without a majority. */
   readonly startsLineages: () => boolean
   readonly tickMs: number
-  /** Whether no other node can have continued without this one (EXIT-2). */
-  readonly isCurrent: (nowMs: number) => boolean
+  /** Whether the peer is a disc node of a pair, and cannot have continued without this node (EXIT-2). */
+  readonly isCurrentWith: (peer: NodeId, nowMs: number) => boolean
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
@@ -433,7 +433,8 @@ export class PeerWatch {
 
     const nowMs = this.#options.clock.nowMs()
     const suspendedMs = this.#suspended.measure(this.settings.inheritedLeaseMs)
-    this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs + suspendedMs), nowMs })
+    this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrentWith(peer, nowMs + suspendedMs), nowMs })
+    if (this.detector.isGone(peer, incarnation)) this.#options.onLoss() // The refused connection came first (EXIT-4).
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

@@ -1,5 +1,7 @@
 /** Injects random faults into a SimCluster from `begin` until `heal`. */
 
+import { discMembers } from '@warren/model'
+import type { ControlFabric } from '../network/control-fabric.ts'
 import { HEALTHY_NETWORK, type SimNetwork } from '../network/sim-network.ts'
 import type { World } from '../world/world.ts'
 import { ClusterDegradation } from './degraded/cluster-degradation.ts'
@@ -34,6 +36,7 @@ export class ClusterFaults {
   readonly #world: World
   readonly #network: SimNetwork
   readonly #fabric: LaneFabric
+  readonly #control: ControlFabric
   readonly #nodes: () => readonly SimNode[]
   readonly #gapMsMax: number
   /** Counts the calls of `heal`. A fault that was scheduled before the last one does not occur. */
@@ -53,9 +56,11 @@ export class ClusterFaults {
   jumpedMs = 0
   readonly #areClocksSteady: boolean
 
-  constructor(world: World, network: SimNetwork, fabric: LaneFabric, nodes: () => readonly SimNode[]) {
+  constructor(world: World, control: ControlFabric, fabric: LaneFabric, nodes: () => readonly SimNode[]) {
+    const { network } = control
     this.#world = world
     this.#network = network
+    this.#control = control
     this.#fabric = fabric
     this.#nodes = nodes
     this.secondEvents = new SecondEvents(world, {
@@ -190,7 +195,8 @@ export class ClusterFaults {
 
   /**
    * A firewall resets the control lanes of a running node until the cluster has declared that node down. The node keeps
-   * its lease, its clients and its data lanes, so it still acts as a leader while its successor takes over.
+   * its lease, its clients and its data lanes, so it still acts as a leader while its successor takes over. That needs
+   * an imitated exit too (EXIT-4), which is omitted in a pair, because both of its nodes would continue.
    */
   #suspectFalsely(node: SimNode): void {
     const others = this.#nodes().filter((other) => other !== node)
@@ -217,6 +223,7 @@ export class ClusterFaults {
       this.#suspectLater()
     }
     refuse(true)
+    if (node.metadata !== undefined && discMembers(node.metadata).length > 2) this.#control.imitateExit(id)
     poll()
   }
 

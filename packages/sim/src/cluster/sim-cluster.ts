@@ -78,7 +78,7 @@ export class SimCluster {
     this.fabric = new LaneFabric(world, this.network, settings.hasManualLanes)
     this.control = new ControlFabric(world, this.network)
     this.metadata = new ClusterMetadata(world, this.nodes)
-    this.faults = new ClusterFaults(world, this.network, this.fabric, () => [...this.nodes.values()])
+    this.faults = new ClusterFaults(world, this.control, this.fabric, () => [...this.nodes.values()])
     this.streams = new StreamSyncCheck(world, this.nodes, settings.hasOneHistory ? this.metadata : undefined)
   }
 

@@ -5,6 +5,7 @@
  */
 import { DEFAULT_CLUSTER_SETTINGS } from '@warren/cluster'
 import type { VhostName } from '@warren/kernel'
+import { hasCapability, type Metadata } from '@warren/model'
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
@@ -28,7 +29,7 @@ const REVOKED_USERS = 16
 const CHANGES_MS = 1_000
 /** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
 const REFUSAL_MS = 10_000
-/** guarantee-limits.md, "Unreachable nodes": half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
+/** Half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
 const STALE_MS_MAX = (2 * DEFAULT_CLUSTER_SETTINGS.heartbeatMs) / 0.9
 const FULL_MS_MIN = 2_000
 /** Together these entries exceed the reserve of a simulated Raft log. */
@@ -86,7 +87,7 @@ export class MetadataRun {
       world,
       nodes: () => this.#nodes.filter((node) => node.takesClients),
       check: (node, metadata) =>
-        this.#workload.expectations('none', world.nowMs - this.#staleMsMax(node))(node, metadata),
+        this.#workload.expectations('none', world.nowMs - this.#staleMsMax(node, metadata))(node, metadata),
     })
     this.#operators = new Operators(world, {
       nodes: this.#nodes,
@@ -139,8 +140,9 @@ export class MetadataRun {
     return this.#report(recoveryMs)
   }
 
-  /** A running node that a majority takes for dead serves stale reads for the rest of its lease (decision 0017). */
-  #staleMsMax({ process }: MetadataNode): number {
+  /** Until the feature flag is enabled, a node behind a rejecting firewall serves stale reads for the rest of its lease. */
+  #staleMsMax({ process }: MetadataNode, { featureFlags }: Metadata): number {
+    if (hasCapability(featureFlags, 'safePairs')) return 0 // EXIT-4
     return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS) ? STALE_MS_MAX : 0
   }
 

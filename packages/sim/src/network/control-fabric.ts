@@ -90,6 +90,12 @@ export class ControlFabric {
     for (const lanes of this.#endpoints.values()) if (lanes.identity.process === process) lanes.announceEnd()
   }
 
+  /** Ends the idle connections to a running process in order, as a proxy does when it ends. */
+  imitateExit(name: string): void {
+    for (const lanes of this.#endpoints.values())
+      if (lanes.isAlive && lanes.identity.process.name === name) lanes.announceEnd({ passesFirewall: true })
+  }
+
   get endpoints(): Iterable<SimControlLanes> {
     return this.#endpoints.values()
   }
@@ -190,7 +196,7 @@ export class SimControlLanes implements ControlLanes {
   }
 
   /** Ends the idle connections of the nodes that watch this one. */
-  announceEnd(): void {
+  announceEnd({ passesFirewall = false } = {}): void {
     const { world, network, endpoints } = this.#fabric
     const { id, incarnation, process } = this.identity
     for (const watcher of endpoints) {
@@ -199,7 +205,7 @@ export class SimControlLanes implements ControlLanes {
         if (!watcher.isAlive || watcher.#watches.get(id) !== this) return
         if (network.isCut(from, to)) return void world.schedule(STALL_POLL_MS, arrive)
         watcher.#watches.set(id, undefined)
-        if (network.isRefusing(from, to) || network.isRefusing(to, from)) return
+        if (!passesFirewall && (network.isRefusing(from, to) || network.isRefusing(to, from))) return
         watcher.identity.process.run(() => watcher.listener?.onExitWatch?.(id, incarnation, 'ended'))
       }
       if (watcher.#watches.get(id) === this) world.schedule(network.delayMs() + network.distanceMs(from, to), arrive)

@@ -1,17 +1,9 @@
 /**
- * The part of partition handling for one or two disc nodes (pair-rules.ts). It watches the disc nodes for an exit, and on
- * the Raft leader it keeps the roles in the metadata current.
+ * The part of partition handling for one or two disc nodes (pair-rules.ts). On the Raft leader it keeps the roles in
+ * the metadata current.
  */
 import type { NodeId } from '@warren/kernel'
-import {
-  arbiterOf,
-  arbiterRecord,
-  type Command,
-  discMembers,
-  dueArbiter,
-  unreachedRamNodes,
-  unreachedRecord,
-} from '@warren/model'
+import { arbiterOf, arbiterRecord, type Command, dueArbiter, unreachedRamNodes, unreachedRecord } from '@warren/model'
 import type { ClusterHost } from '../../host/cluster-host.ts'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
 import { effectiveHandling, type PartitionHandling, shapeOf } from '../partition-handling.ts'
@@ -23,7 +15,6 @@ export class PairMonitor {
   readonly #host: ClusterHost
   readonly #handling: PartitionHandling
   readonly #unreached: UnreachedRamNodes
-  #watched = ''
   #isProposing = false
 
   /** `isCutOff` is true only for a node that has announced itself. */
@@ -38,6 +29,11 @@ export class PairMonitor {
 
   get applies(): boolean {
     return effectiveHandling(this.#handling, shapeOf(this.#host.metadata)).kind === 'pair'
+  }
+
+  /** Whether these rules apply, and the node is one of the disc nodes. */
+  includes(node: NodeId): boolean {
+    return this.applies && this.#host.metadata.member(node)?.role === 'disc'
   }
 
   /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
@@ -63,13 +59,8 @@ export class PairMonitor {
   }
 
   tick(): void {
-    const { self, node, metadata, lanes, isStandby } = this.#host
+    const { node, metadata } = this.#host
     const { applies } = this
-    const others = applies && !isStandby(self.id) ? discMembers(metadata).filter(({ id }) => id !== self.id) : []
-    const watched = others.map(({ id }) => id)
-    if (watched.join() !== this.#watched) lanes.watchExits(watched)
-    this.#watched = watched.join()
-
     this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
