@@ -1,8 +1,7 @@
 /** A client that writes prepared bytes as fast as a simulated node reads them, and collects what the node sends. */
 import type { Protocol, ProtocolConnection, Transport } from '@warren/session'
 import type { SimBroker } from '../cluster/sim-broker.ts'
-
-const READ_BYTES = 262_144
+import { READ_BYTES } from '../network/sim-reader.ts'
 
 export class RawClient implements Transport {
   readonly facts = { peerHost: '127.0.0.1', peerPort: 0, host: '127.0.0.1', port: 5672 }

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { SimReader } from './sim-reader.ts'
+import { READ_BYTES, SimReader } from './sim-reader.ts'
 
 test.each([
   ['go', ['a', 'bc']],
@@ -22,4 +22,18 @@ test.each([
   expect(readLater).toHaveBeenCalledOnce()
   read()
   expect(received).toEqual(expected)
+})
+
+test("a backlog of input is read in chunks that fit into the server's read buffer", () => {
+  const readLater = vi.fn()
+  const reader = new SimReader({ fence: undefined }, readLater)
+  const lengths = []
+  const read = () => reader.read((chunk) => lengths.push(chunk.length))
+  for (let i = 0; i < 3; i += 1) reader.push(Buffer.alloc(READ_BYTES / 2))
+
+  read()
+  expect(lengths).toEqual([READ_BYTES])
+  read()
+  expect(lengths).toEqual([READ_BYTES, READ_BYTES / 2])
+  expect(readLater).toHaveBeenCalledOnce()
 })
