@@ -148,6 +148,16 @@ test('the members of a group that is rolled back are made alone, in their remain
   ])
 })
 
+test('commits that have waited beyond their deadline in a stall start without a negative timeout', () => {
+  const { time, dependencies, started, add, occupy } = grouping()
+  occupy()
+  add(1)
+  add(2, { removals: new Map([[1, { acks: [1], discards: [] }]]) }) // The conflict makes it start alone.
+  dependencies.clock = { nowMs: () => time.nowMs() + 2 * DEADLINE_MS }
+  time.advance(WAIT_MS_MAX)
+  expect(started.map(({ terms }) => terms.timeoutMs)).toEqual([0, 0])
+})
+
 test.each([
   ['is rolled back at its deadline (GROUPED-3)', DEADLINE_MS - WAIT_MS_MAX, ROLLED_BACK],
   ['has an unknown outcome (GROUPED-4)', 10, UNANSWERED],

@@ -164,7 +164,7 @@ export class CommitGrouper {
     const startMs = clock.nowMs()
     const commit = isGroup ? merged(first, members) : first.commit
     round.running += members.length
-    this.#start(commit, { timeoutMs: first.deadlineMs - startMs, isGroup }, (outcome) => {
+    this.#start(commit, { timeoutMs: this.#timeLeftMs(first), isGroup }, (outcome) => {
       const nowMs = clock.nowMs()
       this.#ended(round, members.length, nowMs - startMs)
 
@@ -212,8 +212,13 @@ export class CommitGrouper {
   }
 
   /** The member may be repeated until its deadline, so it belongs to no round. */
-  #startAlone({ commit, done, deadlineMs }: Member): void {
-    this.#start(commit, { timeoutMs: deadlineMs - this.#dependencies.clock.nowMs(), isGroup: false }, done)
+  #startAlone(member: Member): void {
+    this.#start(member.commit, { timeoutMs: this.#timeLeftMs(member), isGroup: false }, member.done)
+  }
+
+  /** The deadline of a waiting member has passed if this node was stalled meanwhile. */
+  #timeLeftMs({ deadlineMs }: Member): number {
+    return Math.max(0, deadlineMs - this.#dependencies.clock.nowMs())
   }
 
   /** An immediate outcome is postponed, because the current call may belong to another client than the outcome. */
