@@ -64,6 +64,8 @@ export interface HooksOf<Node> {
   readonly onStandby?: (host: SimBroker, node: Node) => void
   /** Called when a message leaves a queue. */
   readonly onGone?: (node: Node, messageLog: MessageLog, ...gone: Parameters<WatchEndings>) => void
+  /** Called before `onStopping` if the process keeps running. The node still has its `application`. */
+  readonly beforeStopping?: () => void
   /** Called when the broker begins to stop, or its process ends. */
   readonly onStopping?: (node: Node) => void
   /** Called when the broker has stopped, or its process has ended. */

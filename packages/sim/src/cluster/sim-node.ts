@@ -538,6 +538,7 @@ export class SimNode {
 
   #stopping(): void {
     this.#world.note('application stops', this.id)
+    if (this.process.isAlive) this.#options.hooks.beforeStopping?.()
     this.application = undefined
     this.#options.hooks.onStopping?.(this)
   }

@@ -235,6 +235,8 @@ export class MirrorRun {
     const isLosing = (): boolean => losesPublishes && this.#cluster.faults.isActive
     return {
       configure: (core) => (doAllPage ? { ...core, messageLog: { ...core.messageLog, memoryBytes: 0 } } : core),
+      // A queue may have enqueued and confirmed a dead-lettered message in the event in which its node stops.
+      beforeStopping: () => this.#world.hasWorkloadEnded || this.#checker.scan(),
       onStopping: (which) => {
         this.#workload.ended(which)
         this.#ledger.forgot(which.id)
