@@ -2,6 +2,7 @@
  * A node that stops does not see its queues move, and so cannot forward their messages (hand-on.ts). It waits instead until
  * other nodes have the publishes of its own clients, which may have closed without waiting for a confirm. A node that was
  * declared down waits for the answers too, because it would otherwise save publishes that their leader has just stored.
+ * `keepUnreplicated` saves the publishes that a mirror still lacks after the wait.
  */
 import type { Timers } from '@warren/kernel'
 import type { Streams } from '../../stream-operations.ts'

@@ -7,6 +7,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import {
   afterOnSharedTick,
   type Clock,
+  type Log,
   type LogIndex,
   type NodeId,
   type Position,
@@ -34,6 +35,7 @@ import { PeerConnections } from '../remote/peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
+import { keepUnreplicated } from '../remote/resend/keep-unreplicated.ts'
 import type { ResendBuffer } from '../remote/resend/resend-buffer.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
@@ -97,6 +99,7 @@ export class QueueParts {
   readonly #account: Account
   readonly #commits: CommitService | undefined
   readonly #messageLog: MessageLog
+  readonly #log: Log
   readonly #turn: Turn
   readonly #clock: Clock
   readonly #timers: Timers
@@ -115,6 +118,7 @@ export class QueueParts {
     this.#directory = directory
     this.#account = options.account
     this.#messageLog = messageLog
+    this.#log = options.log.scope('queue')
     this.#turn = turn
     this.#clock = clock
     this.#timers = options.timers
@@ -134,7 +138,7 @@ export class QueueParts {
     const shared = {
       ...settings,
       ...this.#lookups(),
-      log: options.log.scope('queue'),
+      log: this.#log,
       stored: this.stored,
       lengthLimits: this.lengthLimits,
       leadership: this.leadership,
@@ -292,7 +296,15 @@ export class QueueParts {
     this.#waiting.pause()
     this.resendBuffers.close()
     this.streams.close()
-    this.links.close(done)
+
+    let awaitedCount = 2
+    const partClosed = (): void => {
+      awaitedCount -= 1
+      if (awaitedCount === 0) done?.()
+    }
+    const dependencies = { messageLog: this.#messageLog, waiting: this.#waiting, log: this.#log }
+    keepUnreplicated(this.local.all(), { ...dependencies, wallMs: this.#clock.wallMs() }, partClosed)
+    this.links.close(done && partClosed)
   }
 
   /** After a broadcast, every MQTT session has recovered messages. */
@@ -335,6 +347,7 @@ export class QueueParts {
         queue === undefined
           ? publishUnrouted({ ...settings, dispatcher: this.dispatcher, handleOf }, vhost, message, tracker)
           : this.dispatcher.publish([handleOf(queue)], 1, message, tracker, 0),
+      forward: (queue, message, sentAs) => this.resendBuffers.forward(queue, message, sentAs),
     })
   }
 

@@ -182,6 +182,11 @@ export class UnconfirmedPublishes {
     return true
   }
 
+  /** The epoch of the first send of an unsettled publish, or 0. */
+  firstEpochOf(sequence: number): number {
+    return this.#integer(sequence & (this.#slabs.length - 1), FIRST_EPOCH)
+  }
+
   /** Records a send to the leader of `epoch`. Returns the epoch of the first send. */
   sent(sequence: number, epoch: number): number {
     const slot = sequence & (this.#slabs.length - 1)

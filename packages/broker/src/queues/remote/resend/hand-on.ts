@@ -82,10 +82,7 @@ export function handOn(
     })
   }
 
-  const isRestored = unsafelyRestored(queue.notes)
-  const committed = unsafelyCommitted(queue.notes)
-  queue.forEachStored(Math.max(mirrors.safe, mirrors.startIndex), (index, position, meta) => {
-    if (messageLog.isNumbered(position) || isRestored(index) || committed.has(index)) return
+  forEachForwardable(queue, messageLog, Math.max(mirrors.safe, mirrors.startIndex), (index, position, meta) => {
     const { tracker, seqNo = 0 } = waiting.get(index) ?? {}
     waiting.delete(index)
 
@@ -100,4 +97,19 @@ export function handOn(
 
   // The remaining messages have been consumed.
   for (const { tracker, seqNo } of waiting.values()) tracker.partDone(seqNo)
+}
+
+/** FORWARD-2. Visits the queue's messages beyond the index `after` that no sender will send again. */
+export function forEachForwardable(
+  queue: LocalQueue,
+  messageLog: MessageLog,
+  after: number,
+  visit: (index: number, position: Position, meta: number) => void,
+): void {
+  const isRestored = unsafelyRestored(queue.notes)
+  const committed = unsafelyCommitted(queue.notes)
+  queue.forEachStored(after, (index, position, meta) => {
+    if (messageLog.isNumbered(position) || isRestored(index) || committed.has(index)) return
+    visit(index, position, meta)
+  })
 }

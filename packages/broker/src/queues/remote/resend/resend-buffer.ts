@@ -331,8 +331,8 @@ export class ResendBuffer implements GateWaiter {
   close(): void {
     const { waiting, time } = this.#resendBuffers
     // The stop has waited for the answers of a leader that works, so the leader of these publishes may never store them.
-    for (const [sequence, message] of eachWaiting(this.#unconfirmed, time.nowMs))
-      if (waiting.keep([this.uid], message)) this.#settle(sequence, sequence + 1, undefined)
+    for (const [sequence, message, sentAs] of eachWaiting(this.#unconfirmed, time.nowMs))
+      if (waiting.keep([this.uid], message, sentAs)) this.#settle(sequence, sequence + 1, undefined)
     this.#close('maintenance')
   }
 

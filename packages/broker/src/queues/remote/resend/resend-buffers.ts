@@ -3,14 +3,21 @@ import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Log, MessageRef, NodeId, QueueUid, Refusals, Timers, VhostName } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Account } from '@warren/resources'
+import type { Account, FlowGate } from '@warren/resources'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnTime } from '../../../turn.ts'
 import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
-import { readProduced, readProducedFailure, reportsDormancy } from '../../records/wire/resend-codec.ts'
+import {
+  PRODUCE_HAD,
+  PRODUCE_REDELIVERED,
+  readProduced,
+  readProducedFailure,
+  reportsDormancy,
+} from '../../records/wire/resend-codec.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
 import { SlabPool } from '../peers/unconfirmed-publishes.ts'
+import type { SentToMirrors } from '../waiting/sent-copies.ts'
 import { ResendBuffer } from './resend-buffer.ts'
 import type { ResendHost, VhostPart } from './resend-host.ts'
 import { WakeWindows } from './wake-windows.ts'
@@ -144,6 +151,20 @@ export class ResendBuffers implements ResendHost<ResendBuffer> {
       this.#resendBuffers.set(record.uid, resendBuffer)
     }
     return resendBuffer
+  }
+
+  /** FORWARD-8. Sends a message that an earlier run has saved. Returns a shut gate if the next one must wait. */
+  forward(
+    record: QueueRecord,
+    message: MessageRef,
+    { epoch, index, wasDelivered }: SentToMirrors,
+  ): FlowGate | undefined {
+    const resendBuffer = this.of(record)
+    const flags = PRODUCE_HAD | (wasDelivered ? PRODUCE_REDELIVERED : 0)
+    resendBuffer.handOn(message.recordBytes, { flags, origin: index, epoch, tracker: undefined, seqNo: 0 })(message)
+    resendBuffer.retarget() // Wakes a queue that this node leads.
+    resendBuffer.pump()
+    return resendBuffer.shutGate
   }
 
   /** The metadata of the queue changed, or this node's role for it. */

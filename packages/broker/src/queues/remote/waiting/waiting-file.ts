@@ -3,8 +3,10 @@
  *
  *   header    u32 'WPUB' | u16 version 1 | u16 0 | u32 summary bytes | u32 crc32 of the summary | u32 crc32 of the entries
  *   summary   JSON: `FileSummary`
- *   entry ... u32 record bytes | u8 flags (bit 0: a stream's chunk, bit 1: sent) | u64 wall time | u32 count
- *             | count x u64 uid | with bit 1: u32 incarnation, u64 number, u16 length, the peer's id | record
+ *   entry ... u32 record bytes | u8 flags (bit 0: a stream's chunk, bit 1: sent to a peer, bit 2: sent to mirrors)
+ *             | u64 wall time | u32 count | count x u64 uid
+ *             | with bit 1: u32 incarnation, u64 number, u16 length, the peer's id
+ *             | with bit 2: u32 epoch, u64 index, u8 delivered | record
  */
 import { readU16, readU32, readU64, writeU16, writeU32, writeU64 } from '@warren/codec'
 import type { NodeId, QueueUid, VhostName } from '@warren/kernel'
@@ -17,8 +19,10 @@ export const FILE_HEADER_BYTES = 20
 export const ENTRY_HEADER_BYTES = 17
 export const TARGET_BYTES = 8
 const FLAG_CHUNK = 1
-const FLAG_SENT = 2
+const FLAG_SENT_TO_PEER = 2
+const FLAG_SENT_TO_MIRRORS = 4
 const SENT_HEADER_BYTES = 14
+const SENT_TO_MIRRORS_BYTES = 13
 
 export interface FileEntry {
   /** A message's head and content, or a batch of messages that were already converted for their stream. */
@@ -56,7 +60,7 @@ export function encodeFile(vhost: VhostName, entries: readonly FileEntry[], crc3
   let at = entriesAt
   for (const { record, isChunk, sentAs, wallMs, targets } of entries) {
     writeU32(file, at, record.length)
-    file[at + 4] = (isChunk ? FLAG_CHUNK : 0) | (sentAs === undefined ? 0 : FLAG_SENT)
+    file[at + 4] = (isChunk ? FLAG_CHUNK : 0) | sentFlag(sentAs)
     writeU64(file, at + 5, Math.max(0, Math.round(wallMs)))
     writeU32(file, at + 13, targets.length)
     at += ENTRY_HEADER_BYTES
@@ -105,7 +109,7 @@ export function decodeEntries(file: Buffer, crc32: Crc32): FileEntry[] | undefin
     const targets = Array.from({ length }, (_, i) => readU64(file, targetsAt + i * TARGET_BYTES) as QueueUid)
     const flags = file.readUInt8(at + 4)
     const sentAt = targetsAt + length * TARGET_BYTES
-    const sentAs = (flags & FLAG_SENT) === 0 ? undefined : readSent(file, sentAt)
+    const sentAs = readSent(file, sentAt, flags)
     const recordAt: number = sentAt + sentBytes(sentAs)
     const record = file.subarray(recordAt, recordAt + readU32(file, at))
     entries.push({ record, isChunk: (flags & FLAG_CHUNK) !== 0, sentAs, wallMs: readU64(file, at + 5), targets })
@@ -114,17 +118,33 @@ export function decodeEntries(file: Buffer, crc32: Crc32): FileEntry[] | undefin
   return entries
 }
 
+function sentFlag(sentAs: SentAs | undefined): number {
+  if (sentAs === undefined) return 0
+  return 'peer' in sentAs ? FLAG_SENT_TO_PEER : FLAG_SENT_TO_MIRRORS
+}
+
 function sentBytes(sentAs: SentAs | undefined): number {
-  return sentAs === undefined ? 0 : SENT_HEADER_BYTES + Buffer.byteLength(sentAs.peer)
+  if (sentAs === undefined) return 0
+  return 'peer' in sentAs ? SENT_HEADER_BYTES + Buffer.byteLength(sentAs.peer) : SENT_TO_MIRRORS_BYTES
 }
 
-function writeSent(file: Buffer, at: number, { peer, incarnation, number }: SentAs): void {
-  writeU32(file, at, incarnation)
-  writeU64(file, at + 4, number)
-  writeU16(file, at + 12, file.write(peer, at + SENT_HEADER_BYTES))
+function writeSent(file: Buffer, at: number, sentAs: SentAs): void {
+  if ('peer' in sentAs) {
+    writeU32(file, at, sentAs.incarnation)
+    writeU64(file, at + 4, sentAs.number)
+    writeU16(file, at + 12, file.write(sentAs.peer, at + SENT_HEADER_BYTES))
+  } else {
+    writeU32(file, at, sentAs.epoch)
+    writeU64(file, at + 4, sentAs.index)
+    file[at + 12] = sentAs.wasDelivered ? 1 : 0
+  }
 }
 
-function readSent(file: Buffer, at: number): SentAs {
+function readSent(file: Buffer, at: number, flags: number): SentAs | undefined {
+  if ((flags & FLAG_SENT_TO_MIRRORS) !== 0)
+    return { epoch: readU32(file, at), index: readU64(file, at + 4), wasDelivered: file[at + 12] === 1 }
+  if ((flags & FLAG_SENT_TO_PEER) === 0) return undefined
+
   const peerAt = at + SENT_HEADER_BYTES
   const peer = file.toString('utf8', peerAt, peerAt + readU16(file, at + 12)) as NodeId // `writeSent` has written it.
   return { peer, incarnation: readU32(file, at), number: readU64(file, at + 4) }

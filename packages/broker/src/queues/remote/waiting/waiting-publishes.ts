@@ -19,6 +19,7 @@ import {
   copyUnits,
   type Log,
   MessageRef,
+  type NodeId,
   type QueueUid,
   type Refusals,
   type Timer,
@@ -33,7 +34,7 @@ import type { QueueOperations } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
 import { type NodeWaitEnd, outageOfQueue, Wait, type WaitEndings } from '../../../wait.ts'
 import { type QueueBacklog, UNROUTED, type WaitingMessage } from './queue-backlog.ts'
-import { type SentAs, SentCopies } from './sent-copies.ts'
+import { hasLedSince, type SentAs, SentCopies, type SentToMirrors } from './sent-copies.ts'
 import { type BacklogHost, VhostBacklogs } from './vhost-backlogs.ts'
 import type { FileEntry } from './waiting-file.ts'
 import type { WaitingFolder } from './waiting-folder.ts'
@@ -69,6 +70,7 @@ interface Held {
 type BacklogWait = Wait<Held, NodeWaitEnd | 'queueDeleted' | 'purged'>
 
 interface WaitingPublishesOptions {
+  readonly nodeId: NodeId
   readonly incarnation: number
   readonly metadata: Pick<MetadataAccess, 'current' | 'hasExited' | 'barrier'>
   readonly account: Account
@@ -87,6 +89,8 @@ interface WaitingPublishesOptions {
     message: MessageRef,
     tracker: DeferredParts | undefined,
   ) => FlowGate | undefined
+  /** FORWARD-8. The queue's leader stores the message only if it lacks it. */
+  readonly forward: (queue: QueueRecord, message: MessageRef, sentAs: SentToMirrors) => FlowGate | undefined
 }
 
 export class WaitingPublishes {
@@ -288,7 +292,8 @@ export class WaitingPublishes {
 
     const isChunk = !(message instanceof MessageRef)
     const record = isChunk ? Buffer.from(message) : recordOf(message)
-    const isReported = hasCapability(metadata.current.featureFlags, 'replayAfterRestart')
+    const isOfPeer = sentAs !== undefined && 'peer' in sentAs
+    const isReported = !isOfPeer || hasCapability(metadata.current.featureFlags, 'replayAfterRestart')
     const targets = queues.map(({ uid }) => uid)
     const entry = { record, isChunk, sentAs: isReported ? sentAs : undefined, wallMs: clock.wallMs(), targets }
     this.#inFlight.getOrInsertComputed(vhost, () => []).push(entry)
@@ -448,11 +453,12 @@ export class WaitingPublishes {
 
   /** Returns false if the message is still in a file or awaits a report (REPLAY-9), or the previous one has met an overload. */
   #sendOldest(wait: BacklogWait, target: Target | undefined): boolean {
-    const { clock, publish } = this.#options
+    const { clock, publish, forward } = this.#options
     const { part, backlog } = wait.held
     const { oldest, tracker } = backlog
     if (oldest === undefined || backlog.blockedBy?.isShut === true) return false
-    const fate = oldest.sentAs && target && this.sentCopies.fateOf(oldest.sentAs, target.record.leader)
+    const { sentAs } = oldest
+    const fate = sentAs && target && this.#fateOf(sentAs, target.record)
     if (fate === 'pending') return false
     part.shift(backlog)
     this.sentAtMs = clock.nowMs()
@@ -463,7 +469,9 @@ export class WaitingPublishes {
       message.waited(clock.nowMs() - oldest.sinceMs)
       message.mayWait = true
       this.#sendingUid = backlog.uid
-      backlog.blockedBy = publish(part.vhost, target?.record, message, tracker)
+      const isForwarded = sentAs !== undefined && 'index' in sentAs && target !== undefined
+      if (isForwarded) backlog.blockedBy = forward(target.record, message, sentAs)
+      else backlog.blockedBy = publish(part.vhost, target?.record, message, tracker)
       this.#sendingUid = undefined
     }
     oldest.deferred?.partDone() // The dispatcher has added its own parts.
@@ -471,6 +479,11 @@ export class WaitingPublishes {
     if (backlog.size === 0) wait.end('fulfilled')
     else backlog.earnCredit(oldest.record.length)
     return true
+  }
+
+  #fateOf(sentAs: SentAs, queue: QueueRecord): ReturnType<SentCopies['fateOf']> {
+    if ('peer' in sentAs) return this.sentCopies.fateOf(sentAs, queue.leader)
+    return hasLedSince(queue, this.#options.nodeId, sentAs.epoch) ? 'arrived' : 'missing'
   }
 
   /** Ends a backlog. Without a `cause` it is empty, or its messages count as delivered and purged. */
