@@ -20,6 +20,10 @@ const CAPABILITIES = {
     flag: WARREN_0_8,
     without: 'If a queue moves twice at once, a publish may be nacked, or stored twice if it has no confirm.',
   },
+  resentStreamBatches: {
+    flag: WARREN_0_8,
+    without: 'Publishes without confirms that a stream has refused take a second longer to arrive.',
+  },
   safeClassicDeliveryLimit: {
     flag: WARREN_0_8,
     without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",
