@@ -82,3 +82,40 @@ test.each(['b', 'c'])('an AMQP transaction on node %s is committed', async (node
   expect((await client.next()).method.kind).toBe('tx.commit-ok')
   expect(await bodies()).toEqual(['old'])
 })
+
+test('while its lane is broken, an exchange without replicas treats publishes like a queue without replicas', async () => {
+  const cluster = await BrokerCluster.open(['a'])
+  const owner = await cluster.open('a')
+  await owner.channel(1)
+  const table = plainToTable({ 'x-transactional-type': 'fanout', 'x-check-queue': 'checks' })
+  await owner.call(1, exchangeDeclare('tx', 'x-transactional', { durable: true, arguments: table }))
+  for (const name of ['q', 'checks', 'plain']) await owner.call(1, queueDeclare(name, { durable: true }))
+  await owner.call(1, bindOf('q', 'tx', ''))
+  await cluster.form(['b'])
+  expect(cluster.node('b').metadata.current.queue('/', PENDING)).toMatchObject({ leader: 'a', mirrors: [] })
+  const [unconfirmed, toExchange, toQueue] = [await cluster.open('b'), await cluster.open('b'), await cluster.open('b')]
+  for (const client of [unconfirmed, toExchange, toQueue]) await client.channel(1)
+  for (const client of [toExchange, toQueue]) await client.call(1, { kind: 'confirm.select', noWait: false })
+  const publishToBoth = (id: string): void => {
+    publish(toExchange, id)
+    toQueue.publish(1, 'plain', id)
+  }
+  const answers = async (client): Promise<string[]> => (await client.all()).map(({ method }) => method.kind)
+
+  cluster.network.port('b').hold('a')
+  publishToBoth('in flight')
+  publish(unconfirmed, 'waiting')
+  await cluster.quiet()
+  cluster.network.break('a', 'b')
+  await cluster.pass(500)
+  publishToBoth('later')
+  publish(unconfirmed, 'waiting', 'commit')
+  await cluster.pass(500)
+  expect(await answers(toExchange)).toEqual(await answers(toQueue))
+
+  cluster.network.connect('a', 'b')
+  await cluster.pass(2_000)
+  expect(await answers(toExchange)).toEqual(await answers(toQueue))
+  const { body } = await owner.call(1, { kind: 'basic.get', queue: 'q', noAck: true })
+  expect(body.toString()).toBe('waiting')
+})
