@@ -18,6 +18,8 @@ export interface StreamPosition {
   readonly offset?: number
   /** With `offset`: the time of the last delivery. All messages before `offset` were written by then. */
   readonly timeMs: number
+  /** Without `offset`: the source reported no message at the first start (SHOVEL-9). */
+  readonly wasEmpty?: boolean
   /** A recent delivery, by which the next run recognises the stream (SHOVEL-13). A stored position can lack it. */
   readonly sample?: { readonly offset: number; readonly hash: number } | undefined
 }
@@ -63,6 +65,11 @@ export class StreamCursor {
     return offset === undefined ? this.#start : { offset, timeMs: this.#deliveredAtMs, sample: this.#sample }
   }
 
+  /** Replaces the start in time. The first delivery has this offset or a later one. */
+  startsAt(offset: number): void {
+    if (!this.#isQueue) this.#start = { offset, timeMs: this.#clock.wallMs() }
+  }
+
   /** Called for each delivery, in the order of the tags. */
   delivered(given: number | undefined, source: Buffer, header: number, end: number): void {
     const offset = given ?? this.#next ?? this.#start?.offset
@@ -89,7 +96,7 @@ export class StreamCursor {
     const start = this.#start
     if (stepMs > -CLOCK_STEP_MS || start === undefined || start.offset !== undefined || start.timeMs <= wallMs) return
     this.#originMs += stepMs
-    this.#start = { timeMs: Math.max(0, start.timeMs + stepMs) }
+    this.#start = { ...start, timeMs: Math.max(0, start.timeMs + stepMs) }
   }
 
   settled(tag: number, multiple: boolean): void {

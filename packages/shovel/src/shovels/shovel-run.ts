@@ -33,6 +33,7 @@ import {
   type Probe,
   probeStream,
   startsAtLast,
+  startsAtNext,
   timeAfter,
 } from './stream-start.ts'
 
@@ -204,8 +205,9 @@ export class ShovelRun {
       position = await this.#findLastChunk(from)
     }
     if (position === undefined) {
-      this.#unstoredStart = this.#start
-      this.#cursor = new StreamCursor(this.#start, clock)
+      this.#unstoredStart = this.#start && from.ready === 0 ? { ...this.#start, wasEmpty: true } : this.#start
+      this.#cursor = new StreamCursor(this.#unstoredStart, clock)
+      await this.#probeEnd(from)
       return undefined
     }
 
@@ -217,7 +219,20 @@ export class ShovelRun {
     const start = this.#mayBeStream ? position : undefined
     // Only a delivery without an offset discards the position, because a refusal may be temporary.
     if (!this.#isOver) this.#cursor = new StreamCursor(start, clock, () => this.#isRecognised)
-    return start
+
+    // A source that never reports messages must not have its whole stream moved.
+    const isAllNew = start?.wasEmpty === true && (from.ready ?? 0) > 0
+    return isAllNew ? { timeMs: 0 } : start
+  }
+
+  /** SHOVEL-9. The probe subscribes before the run does, so its offset is not beyond the run's first message. */
+  async #probeEnd({ queue, ready = 0 }: OpenSource): Promise<void> {
+    if (!this.#mayBeStream || ready === 0 || !startsAtNext(this.#settings)) return
+    const delivered = (lastChunk: number | undefined): void => {
+      // The number of messages is the next offset, until retention removes one.
+      if (lastChunk !== undefined) this.#cursor?.startsAt(Math.max(lastChunk, ready))
+    }
+    await this.#probe({ queue, start: undefined, wasStream: false, delivered })
   }
 
   /** Resolves to undefined unless the shovel starts at `last` in a stream that has messages (SHOVEL-9). */

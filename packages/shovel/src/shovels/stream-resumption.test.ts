@@ -113,6 +113,39 @@ describe('the first start (SHOVEL-9, SHOVEL-12)', () => {
   })
 })
 
+describe("a restart before the first message does not depend on the source's clock (SHOVEL-9)", () => {
+  test.each([
+    ['the number of messages', 2, 3],
+    ['the last chunk, if retention has removed messages', 40, 40],
+  ])('the position in a stream with messages follows from %s', async (_, lastChunk, offset) => {
+    const { source, probes, run } = await startedRun({ script: BACKLOG })
+    probes[0].deliver({ offset: lastChunk })
+
+    expect(startsOf(probes[0])).toEqual(['last'])
+    expect(startsOf(source), 'the first run starts as configured').toEqual([undefined])
+    expect(run.progress.stream).toMatchObject({ offset })
+  })
+
+  test('a late answer of the probe does not replace the position of a delivery', async () => {
+    const { source, probes, run } = await startedRun({ script: BACKLOG })
+    source.deliver({ offset: 7 })
+    probes[0].deliver({ offset: 2 })
+
+    expect(run.progress.stream).toMatchObject({ offset: 7 })
+  })
+
+  test.each([
+    ['has messages now is read from its beginning', BACKLOG, 0],
+    ['still reports none is read by time', {}, 60],
+  ])('a stream that was empty and %s', async (_, script, start) => {
+    const first = await startedRun()
+    const stream = { ...first.run.progress.stream, timeMs: 60_000 }
+    const { source } = await startedRun({ script, past: { stream } })
+
+    expect(startsOf(source)).toEqual([start])
+  })
+})
+
 describe('the offset last', () => {
   test('a probe finds the offset of the last chunk', async () => {
     const { network, source, probes } = await startedRun({ definition: LAST, script: BACKLOG })

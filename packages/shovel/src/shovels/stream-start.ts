@@ -3,9 +3,9 @@
  *
  * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an offset,
  * so the position is the time of the first subscription. It relies on the source's clock being at most
- * `CLOCK_BEHIND_MS` behind.
- * With `last`, the first run finds the offset with a probe instead. A queue keeps its first position, in case a stream
- * replaces it.
+ * `CLOCK_BEHIND_MS` behind, unless the source reports its number of messages, as over AMQP 0-9-1. A stream that was empty
+ * is then read from its beginning. In any other, with `next` or `last`, the first run finds the offset with a probe.
+ * A queue keeps its first position, in case a stream replaces it.
  * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
  * on its own connection that starts at the position's time. A queue refuses that start, or ignores it over AMQP 1.0. Other
  * refusals fail the run, which keeps the position. In a stream that was deleted and declared again, the probe receives an
@@ -56,6 +56,12 @@ function argumentOf({ static: fixed, source }: ShovelSettings, name: string): Re
 export function startsAtLast(settings: ShovelSettings): boolean {
   const configured = argumentOf(settings, STREAM_OFFSET)
   return configured?.type === 'longstr' && configured.value === 'last'
+}
+
+/** Whether a first start is behind the last message. */
+export function startsAtNext(settings: ShovelSettings): boolean {
+  const configured = argumentOf(settings, STREAM_OFFSET)
+  return configured === undefined || (configured.type === 'longstr' && configured.value === 'next')
 }
 
 /** One hash for each address. Two definitions that share one read the same stream from the same start. */
