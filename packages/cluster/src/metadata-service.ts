@@ -146,10 +146,11 @@ export class MetadataService implements MetadataAccess {
     const { tickMs } = this.#settings
     const isAlone = (): boolean => this.isLeader && this.#standing.isAnnounced && this.#watch.peers().length === 0
     this.#ticker = new Ticker({ clock, timers, tickMs, isAlone, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
-    this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
+    const startsLineages = (): boolean => this.#partition.startsLineages
+    this.#coordinator = new MembershipCoordinator(this.#host, startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#watch.settings)
     this.#absences = new Absences(this.#host, () => absenceTimeoutMs(this.#settings, this.#watch.settings))
-    this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
+    this.#duties = new LeaderDuties(this.#host, this.#absences, startsLineages, () => this.#partition.pair.applies)
     this.#health = new HealthWatch(this.#host, { ...options, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
     this.majority = new IntactMajority(this.#host, (by) => this.#partitionNotifier.superseded(by))

@@ -40,6 +40,7 @@ export class LeaderDuties {
   readonly #host: ClusterHost
   /** Whether a disc node without a majority continues in a new lineage. */
   readonly #startsLineages: () => boolean
+  readonly #isPair: () => boolean
   readonly #absences: Absences
   readonly #voteHandover: VoteHandover
   /** Members with a pending nodeDown or nodeUnreachable proposal. */
@@ -57,7 +58,8 @@ export class LeaderDuties {
   /** The changes up to `upTo` were announced as shared by an entry at or before `index`, and are discarded next. */
   #announced: { readonly upTo: number; readonly index: number } | undefined = undefined
 
-  constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean) {
+  constructor(host: ClusterHost, absences: Absences, startsLineages: () => boolean, isPair = () => false) {
+    this.#isPair = isPair
     this.#host = host
     this.#absences = absences
     this.#voteHandover = new VoteHandover(host)
@@ -288,8 +290,12 @@ export class LeaderDuties {
    * Whether the member's port refuses this node, and a majority of the voters cannot reach the member. A firewall
    * between two nodes looks like an exit to both of them, but not to the others.
    */
-  #hasExited({ id, incarnation }: MemberRecord): boolean {
-    return this.#host.detector.isGone(id, incarnation) && this.#isLostToMajority(id)
+  #hasExited({ id, incarnation, firstNode }: MemberRecord): boolean {
+    const { detector, exits, isLeased } = this.#host
+    if (!detector.isGone(id, incarnation) || !this.#isLostToMajority(id)) return false
+    // One or two voters are easily behind one firewall, so the lease counts unless there is evidence (EXIT-1).
+    const needsEvidence = this.#isPair() && firstNode === undefined && isLeased(id)
+    return !needsEvidence || exits.exitedIncarnation(id) >= incarnation
   }
 
   #isLostToMajority(id: NodeId): boolean {

@@ -8,7 +8,7 @@ import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
 import { PairMonitor } from './pair/pair-monitor.ts'
-import { type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
+import { effectiveHandling, type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -55,8 +55,9 @@ export class PartitionMonitor {
     this.#partitionMerge = new PartitionMerge(host, events)
     this.#lineageCheck = new LineageCheck(host)
     const isCutOff = () => this.#policy.isCutOff
-    this.pair = new PairMonitor(host, handling, isCutOff)
-    this.#quorumAdvice = new QuorumLossAdvice(host, () => this.pair.applies)
+    const isPair = () => effectiveHandling(handling, shapeOf(host.metadata)).kind === 'pair'
+    this.pair = new PairMonitor(host, isPair, isCutOff)
+    this.#quorumAdvice = new QuorumLossAdvice(host, isPair)
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
     this.promotion = new SitePromotion(host, () => this.#election.position())
   }

@@ -226,6 +226,7 @@ export class PeerWatch {
 
   tick(nowMs: number): void {
     this.requests.tick(nowMs)
+    this.#compareClocks()
     // The address of a container vanishes with its process, so no connection is refused.
     for (const node of this.exits.undisputed(nowMs))
       if (this.detector.isUp(node) && this.detector.incarnation(node) === this.exits.exitedIncarnation(node))
@@ -423,8 +424,14 @@ export class PeerWatch {
 
   #onExitWatch(peer: NodeId, incarnation: number, state: 'open' | 'ended'): void {
     const nowMs = this.#options.clock.nowMs()
+    this.#compareClocks()
     if (state === 'open') this.exits.reopened(peer, incarnation)
     else this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs), nowMs })
+  }
+
+  #compareClocks(): void {
+    const { clock } = this.#options
+    this.exits.compareClocks(clock.nowMs(), clock.wallMs(), this.settings.leaseMs)
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

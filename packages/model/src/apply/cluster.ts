@@ -11,8 +11,10 @@ import type {
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
+import { unreachedAtForcedStart } from '../state/pair-roles.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
-import type { MetadataState } from '../state/state.ts'
+import { type MetadataState, parameterKey } from '../state/state.ts'
+import { hasCapability } from '../upgrades/capabilities.ts'
 import { rewriteForFlag } from './formats/flag-rewrites.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
@@ -94,6 +96,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target)
 
+    if (takesOver === true && hasCapability(state.featureFlags, 'safePairs')) recordUnreachedRamNodes(target)
     const isOrdered = !followsOldRule(state.featureFlags, 'successorsAreUnordered')
     const mayReturn =
       apart !== undefined && apart.length > 0 && !followsOldRule(state.featureFlags, 'unreachableIsDown')
@@ -109,6 +112,17 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
   // No member runs after a forced start or a promotion, so none can be declared down for the stall.
   const isForced = takesOver === true || promotesSite === true
   return isForced ? change((target) => performAll(steps(target))) : changeInSteps(steps)
+}
+
+function recordUnreachedRamNodes(target: Change): void {
+  const { members, parameters } = target.state
+  const record = unreachedAtForcedStart({
+    members: () => [...members.values()].filter(({ isStandby }) => !isStandby),
+    parameter: (place) => parameters.get(parameterKey(place)),
+  })
+  if (record === undefined) return
+  const { kind: _kind, ...parameter } = record
+  target.putParameter(parameter)
 }
 
 /** The nodes that keep running in a new lineage. Only in a pair can the starter's node group follow it (LINEAGE-3). */

@@ -157,3 +157,11 @@ test.each([
   await noteUnforkedHistory(disk, { lineages })
   expect((await readLostHistory(disk))?.hasNotForked).toBe(expected)
 })
+
+test.each([false, true])('PLAN-9: a replaced node saves its messages (older history: %s)', async (hasOlder) => {
+  const disk = new MemoryDisk()
+  if (hasOlder) await writeHistory(disk, { ...HISTORY, hasNotForked: true })
+  await rememberHistory(disk, { self: 'b', lineage: 4, incarnation: 1, partedOf: () => [], wasReplaced: true })
+  await noteUnforkedHistory(disk, { lineages: [{ lineage: 4 }, { lineage: 5, isExclusive: true }] })
+  expect((await readLostHistory(disk))?.hasNotForked).toBeUndefined()
+})

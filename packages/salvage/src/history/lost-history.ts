@@ -40,6 +40,8 @@ export interface LostHistory extends LostSites {
   readonly divergedAt?: number | undefined
   /** The cluster has continued this history while the node served no client, so the node has nothing of its own (PLAN-9). */
   readonly hasNotForked?: true
+  /** An empty node has replaced this one, and its unreplicated queues have continued without their messages. */
+  readonly wasReplaced?: true
   /** False if the history may have had changes that `queues` does not show. */
   readonly isComplete: boolean
   /** The members that were running on the losing side at its end. */
@@ -115,7 +117,11 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
   if (older !== undefined) {
     // Salvage has not finished, so the node has accepted no messages since, and the older record still describes the
     // log.
-    if (older.dropped !== undefined) await writeHistory(disk, { ...older, isLeftAgain: true })
+    const news = {
+      ...(older.dropped && { isLeftAgain: true }),
+      ...(leaving.wasReplaced && { wasReplaced: true as const }),
+    }
+    if (Object.keys(news).length > 0) await writeHistory(disk, { ...older, ...news })
     return
   }
   const { self, lineage, incarnation, metadata } = leaving
@@ -150,6 +156,7 @@ export async function rememberHistory(disk: Disk, leaving: HistoryToLeave): Prom
     appliedIndex,
     divergedAt: leaving.divergedAt,
     isComplete,
+    ...(leaving.wasReplaced && { wasReplaced: true }),
     running,
     queues,
     allQueues,
@@ -228,7 +235,8 @@ export async function noteUnforkedHistory(disk: Disk, { lineages }: Pick<Metadat
   if (history === undefined) return
   const { hasNotForked: noted, ...rest } = history
   // A node that has left its cluster again may have to rejoin a history that has forked after all.
-  const hasNotForked = history.divergedAt === undefined && hasOnlyFallenBehind(history.lineage, lineages)
+  const hasNotForked =
+    history.divergedAt === undefined && history.wasReplaced !== true && hasOnlyFallenBehind(history.lineage, lineages)
   if (hasNotForked !== (noted === true)) await writeHistory(disk, { ...rest, ...(hasNotForked && { hasNotForked }) })
 }
 

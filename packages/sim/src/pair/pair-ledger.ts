@@ -10,11 +10,7 @@
 import type { Lineage, UserName } from '@warren/kernel'
 import type { SimBroker } from '../cluster/sim-broker.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
-import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
-
-/** A lease lasts two heartbeats, and the firewall is noticed within one more. */
-const FALSELY_DOWN_MS = 3 * DEFAULT_SETTINGS.heartbeatMs
 
 export class PairLedger {
   confirmed = 0
@@ -83,14 +79,7 @@ export class PairLedger {
       const isRam = metadata.member(host.id)?.role === 'ram'
       if (isBehind && !(isRam && host.service.servesAlone))
         this.#world.fail(`SIM-PAIR-1: ${host.id} serves although another node has continued without it`)
-      if (hasDeletedUser && !this.#looksExited(host))
-        this.#world.fail(`SIM-PAIR-2: ${host.id} serves with the deleted user ${deletedUser}`)
+      if (hasDeletedUser) this.#world.fail(`SIM-PAIR-2: ${host.id} serves with the deleted user ${deletedUser}`)
     }
-  }
-
-  /** As with three nodes, the voters declare a node without a vote down at once if a firewall refuses all of them. */
-  #looksExited({ id, process, service }: SimBroker): boolean {
-    const wasRefused = this.#cluster.network.wasRefused(process.name, this.#world.nowMs - FALSELY_DOWN_MS)
-    return wasRefused && !service.servesAlone && !service.status().voters.includes(id)
   }
 }

@@ -1,5 +1,5 @@
 /**
- * The part of partition handling for one or two disc nodes (pair-rules.ts). It watches the disc nodes for an exit, and on
+ * The part of partition handling for one or two disc nodes (pair-rules.ts). It watches the other nodes for an exit, and on
  * the Raft leader it keeps the roles in the metadata current.
  */
 import type { NodeId } from '@warren/kernel'
@@ -7,29 +7,28 @@ import {
   arbiterOf,
   arbiterRecord,
   type Command,
-  discMembers,
   dueArbiter,
+  type MemberRecord,
   unreachedRamNodes,
   unreachedRecord,
 } from '@warren/model'
 import type { ClusterHost } from '../../host/cluster-host.ts'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
-import { effectiveHandling, type PartitionHandling, shapeOf } from '../partition-handling.ts'
 import { PairTakeover } from './pair-takeover.ts'
 import { UnreachedRamNodes } from './unreached-ram-nodes.ts'
 
 export class PairMonitor {
   readonly takeover: PairTakeover
   readonly #host: ClusterHost
-  readonly #handling: PartitionHandling
+  readonly #applies: () => boolean
   readonly #unreached: UnreachedRamNodes
   #watched = ''
   #isProposing = false
 
   /** `isCutOff` is true only for a node that has announced itself. */
-  constructor(host: ClusterHost, handling: PartitionHandling, isCutOff: () => boolean) {
+  constructor(host: ClusterHost, applies: () => boolean, isCutOff: () => boolean) {
     this.#host = host
-    this.#handling = handling
+    this.#applies = applies
     this.#unreached = new UnreachedRamNodes(host)
     const isDue = (): boolean =>
       isCutOff() && this.applies && host.ownVitals().isRunning && !host.promotions.isOutranked
@@ -37,7 +36,7 @@ export class PairMonitor {
   }
 
   get applies(): boolean {
-    return effectiveHandling(this.#handling, shapeOf(this.#host.metadata)).kind === 'pair'
+    return this.#applies()
   }
 
   /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
@@ -56,7 +55,7 @@ export class PairMonitor {
     return voters.includes(arbiter) ? [arbiter] : [...voters, arbiter]
   }
 
-  /** PAIR-7. */
+  /** Returns a callback that withholds the success of a revocation while a ram node may serve alone (PAIR-7). */
   guardRevocation(command: Command, done: ProposeDone): ProposeDone {
     const guarded = this.#unreached.guard(command, done)
     return guarded === done || this.applies ? guarded : done
@@ -65,7 +64,9 @@ export class PairMonitor {
   tick(): void {
     const { self, node, metadata, lanes, isStandby } = this.#host
     const { applies } = this
-    const others = applies && !isStandby(self.id) ? discMembers(metadata).filter(({ id }) => id !== self.id) : []
+    const isWatched = ({ id, role, firstNode }: MemberRecord): boolean =>
+      id !== self.id && (role === 'disc' || (self.role === 'disc' && firstNode === undefined))
+    const others = applies && !isStandby(self.id) ? [...metadata.members()].filter(isWatched) : []
     const watched = others.map(({ id }) => id)
     if (watched.join() !== this.#watched) lanes.watchExits(watched)
     this.#watched = watched.join()

@@ -147,7 +147,7 @@ export class PairTakeover {
     host.log.warn('continuing without the other disc node', { node: name, reason, from: host.lineage, to: lineage })
     // A node that has not exited may only be stalled, and then returns with its transient queues.
     host.startOwnLineage(lineage, {
-      isExclusive: true,
+      ...((hasExited || !host.mayPeerStartLineage()) && { isExclusive: true }), // The other node may have autoheal (MIXED-4).
       apart: running && !hasExited ? [{ node: id, incarnation }] : [],
     })
   }

@@ -161,6 +161,17 @@ describe('two disc nodes', () => {
     expect(b.commit(addVhost('new')).ok).toBe(true)
   })
 
+  test('MIXED-4: the tie-breaker allows for another side if the other node has autoheal', () => {
+    const { cluster, a, b, drop } = form()
+    b.stop()
+    b.overrides = { partitionHandling: { kind: 'autoheal' } }
+    b.start()
+    cluster.run(2000)
+    drop(a, b)
+    cluster.run(DECIDED_MS)
+    expect(a.service.current.apart).toEqual([b.id])
+  })
+
   test('both nodes continue until the feature flag is enabled', () => {
     const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== flagFor('safePairs'))
     const { cluster, a, b, drop } = form({ featureFlags })
@@ -293,6 +304,32 @@ describe('one disc node and a ram node', () => {
     cluster.network.refuse(a.id, r.id)
     a.start()
     expect(a.commit(deleteGuest).ok).toBe(false)
+  })
+
+  test('PAIR-7: a revocation through another ram node is not confirmed either', () => {
+    const { cluster, a, r, drop } = form({ discNodes: ['a'], ramNodes: ['r', 's'] })
+    a.crash()
+    drop(a, r)
+    a.start()
+    cluster.run(DECIDED_MS)
+    expect(cluster.nodes.at(-1).commit(deleteGuest).error?.text).toContain('rabbit@r may still serve clients')
+  })
+
+  test('PAIR-7: a forced start does not forget a ram node that serves alone', () => {
+    const { cluster, a, r, drop } = withRamNode()
+    a.crash()
+    drop(a, r)
+    a.startOver({ forget: [] })
+    cluster.run(DECIDED_MS)
+    expect(a.commit(deleteGuest).error?.text).toContain('rabbit@r may still serve clients')
+  })
+
+  test.each(['reject', 'kill'])('a ram node is declared down within its lease only after an exit: %s', (fault) => {
+    const { cluster, a, r, reject } = withRamNode()
+    if (fault === 'kill') r.crash()
+    else reject(a, r)
+    cluster.run(500)
+    expect(a.service.current.member(r.id)?.running).toBe(fault === 'reject')
   })
 
   test('a ram node that was stopped first does not hold up a revocation', () => {

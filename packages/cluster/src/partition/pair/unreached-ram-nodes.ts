@@ -2,7 +2,7 @@
  * Tracks the ram nodes that may still be serving clients alone, with the users and permissions that they had when the
  * last disc node exited (PAIR-6).
  *
- * PAIR-7 A disc node confirms no revocation of access until it has reached those nodes, or they have been forgotten. The
+ * PAIR-7 No revocation of access is confirmed until a disc node has reached those nodes, or they have been forgotten. The
  * change is applied nevertheless. A ram node stops serving alone as soon as it receives a heartbeat of the new incarnation.
  */
 import { fail, type NodeId } from '@warren/kernel'
@@ -35,13 +35,16 @@ export class UnreachedRamNodes {
   }
 
   list(): readonly MemberRecord[] {
-    const { metadata } = this.#host
+    const { self, metadata } = this.#host
+    // A ram node relies on the leader's record.
+    if (self.role === 'ram')
+      return unreachedRamNodes(metadata).flatMap((id) => (id !== self.id && metadata.member(id)) || [])
     return this.#candidates().filter(({ id, running }) => running || unreachedRamNodes(metadata).includes(id))
   }
 
   /** Returns the callback with which `command` is to be proposed. */
   guard(command: Command, done: ProposeDone): ProposeDone {
-    if (!mayRevoke(command) || this.list().length === 0) return done
+    if (!mayRevoke(command)) return done
     if (!this.#hasUnconfirmed && !revokes(this.#host.metadata, command)) return done
     return (outcome) => {
       const names = this.list().map(({ name }) => name)

@@ -6,11 +6,11 @@
  * records the arbiter, so that each change of it is one entry that both disc nodes have stored.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import type { Command, SetParameter } from './schema/command.ts'
-import { parseJson } from './schema/json-value.ts'
-import { PAIR_ROLE } from './schema/parameters.ts'
-import type { MemberRecord, ParameterRecord } from './schema/record.ts'
-import { isSameMachine } from './state/spread.ts'
+import type { Command, SetParameter } from '../schema/command.ts'
+import { parseJson } from '../schema/json-value.ts'
+import { PAIR_ROLE } from '../schema/parameters.ts'
+import type { MemberRecord, ParameterRecord } from '../schema/record.ts'
+import { isSameMachine } from './spread.ts'
 
 type Place = Pick<ParameterRecord, 'component' | 'vhost' | 'name'>
 
@@ -84,6 +84,15 @@ export function unreachedRamNodes(metadata: PairMetadata): readonly NodeId[] {
 
 export function unreachedRecord(nodes: readonly NodeId[]): SetParameter {
   return { kind: 'setParameter', ...UNREACHED, value: JSON.stringify(nodes) }
+}
+
+/** A forced start takes all members down at once, so it must itself record the ram nodes that may be serving alone. */
+export function unreachedAtForcedStart(metadata: PairMetadata): SetParameter | undefined {
+  const running = [...metadata.members()].filter(
+    ({ role, running, firstNode }) => role === 'ram' && running && firstNode === undefined,
+  )
+  if (running.length === 0 || discMembers(metadata).length > 2) return undefined
+  return unreachedRecord([...new Set([...unreachedRamNodes(metadata), ...running.map(({ id }) => id)])])
 }
 
 /** Whether the parameter describes one side of a partition only, so that a merge must omit it. */
