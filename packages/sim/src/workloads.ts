@@ -16,6 +16,7 @@ import { MqttRun } from './mqtt/mqtt-run.ts'
 import { PairRun } from './pair/pair-run.ts'
 import { FIRST_SLICED_SEED } from './process/sliced-commands.ts'
 import { RaftRun } from './raft/raft-run.ts'
+import { RetentionRun } from './retention/retention-run.ts'
 import { SalvageRun } from './salvage/salvage-run.ts'
 import { ServiceRun } from './service/service-run.ts'
 import { StallRun } from './stalls/stall-run.ts'
@@ -87,6 +88,7 @@ export const WORKLOADS: Readonly<Record<string, (seed: number, traceEvents: numb
   }),
   unconfirmed: (seed, traceEvents) => new UnconfirmedRun(seed, traceEvents),
   expiry: (seed, traceEvents) => new ExpiryRun(seed, traceEvents),
+  retention: (seed, traceEvents) => new RetentionRun(seed, traceEvents),
   carried: (seed, traceEvents) => ({ mode: 'carried', run: () => new CarriedRun(seed, traceEvents).run() }),
   combined: (seed, traceEvents) => {
     const run = new CombinedRun(seed, traceEvents)

@@ -23,6 +23,9 @@ const FORMATION_MS = 60_000
 const FAULTS_MS = 40_000
 /** Long enough for a side to continue alone, and for clients to change the same users on both sides. */
 const PARTITION_MS = 7_000
+/** Enough for each kind of revocation to meet each kind of conflict in most runs. They are committed within `CHANGES_MS`. */
+const REVOKED_USERS = 16
+const CHANGES_MS = 1_000
 /** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
 const REFUSAL_MS = 10_000
 /** guarantee-limits.md, "Unreachable nodes": half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
@@ -144,10 +147,31 @@ export class MetadataRun {
   /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */
   async #partition(): Promise<void> {
     const cluster = this.#cluster
+    const discNodes = this.#nodes.filter(({ role }) => role === 'disc')
+    const [early, late, ...rest] = this.#world.seed % 2 === 0 ? discNodes : discNodes.toReversed()
     await cluster.pass(PARTITION_MS)
-    cluster.isolate([cluster.pickNode()])
+    const isThreeWay = early !== undefined && late !== undefined && rest.length > 0
+    cluster.isolate([isThreeWay ? early.id : cluster.pickNode()])
     await cluster.pass(PARTITION_MS)
+    if (isThreeWay) await this.#mergeInStages(early, late, rest)
     cluster.network.healAll()
+  }
+
+  /** MERGE-6. A third side splits off, and loses to the side that split off first, which then loses to the rest. */
+  async #mergeInStages(early: MetadataNode, late: MetadataNode, rest: readonly MetadataNode[]): Promise<void> {
+    const cluster = this.#cluster
+    early.node.idleConnections = 1
+    for (const { node } of rest) node.idleConnections = 2
+    for (let i = 0; i < REVOKED_USERS && late.takesClients; i += 1) this.#workload.addUser(late)
+    await cluster.pass(CHANGES_MS)
+    cluster.isolate([late.id])
+    await cluster.pass(PARTITION_MS)
+    const other = rest.find(({ takesClients }) => takesClients)
+    for (let i = 0; i < REVOKED_USERS && late.takesClients; i += 1) this.#workload.revoke(late, other)
+    await cluster.pass(CHANGES_MS)
+    cluster.network.healAll()
+    cluster.isolate([early.id, late.id])
+    await cluster.pass(PARTITION_MS)
   }
 
   /** Random faults rarely keep a disk full until the Raft log's writes block. */

@@ -19,6 +19,8 @@ type Revocation = Confirmed & { isMerged(): boolean }
 /** The prefix of names that are used once. */
 const ONCE = 'once-'
 const FIRST_PASSWORD = 'first'
+/** The most changes that another side makes to a user whose access is being revoked. */
+const CONFLICTS_MAX = 3
 const ROOT = '/' as VhostName
 
 export class MetadataWorkload {
@@ -68,6 +70,11 @@ export class MetadataWorkload {
       if (node !== undefined) this.#act(node)
       this.start(pauseMs)
     })
+  }
+
+  /** Adds a user whose access is going to be revoked. */
+  addUser(node: MetadataNode): void {
+    this.#addOnce(node, 1)
   }
 
   end(): void {
@@ -120,7 +127,8 @@ export class MetadataWorkload {
     if (roll < 0.25) this.#addOnce(node)
     else if (roll < 0.4) this.#barrier(node)
     else if (roll < 0.5) this.#declareOrRename(node)
-    else if (roll < 0.6) this.#revoke(node)
+    else if (roll < 0.6)
+      this.revoke(node, this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage)))
     else this.#propose(node, this.#commands.next(node), () => {})
   }
 
@@ -153,12 +161,12 @@ export class MetadataWorkload {
       this.#world.fail(`${node.name} reports ${command.name} added and does not show it`)
   }
 
-  #addOnce(node: MetadataNode): void {
+  #addOnce(node: MetadataNode, revocationChance = 0.3): void {
     this.#serial += 1
     const name = `${ONCE}${this.#serial}` as UserName
     this.#propose(node, { kind: 'addUser', name, passwordHash: FIRST_PASSWORD, tags: [] }, (added) => {
       if (!added.ok) return
-      if (this.#world.chance(0.3)) {
+      if (this.#world.chance(revocationChance)) {
         this.#toRevoke.add(name)
         return
       }
@@ -173,18 +181,19 @@ export class MetadataWorkload {
     })
   }
 
-  /** Revokes the oldest user's access while a node of another side changes its tags or rotates its password (MERGE-2). */
-  #revoke(node: MetadataNode): void {
-    const other = this.#world.pick(this.#nodes().filter(({ lineage }) => lineage !== node.lineage))
-    const name = [...this.#toRevoke].find((user) => [node, other].every((each) => each?.service?.current.user(user)))
+  /** Revokes a user's access while a node of another side changes its tags or rotates its password (MERGE-2, MERGE-6). */
+  revoke(node: MetadataNode, other: MetadataNode | undefined): void {
+    // A side that has split off earlier lacks the newest users.
+    const name = [...this.#toRevoke].findLast((user) =>
+      [node, other].every((each) => each?.service?.current.user(user)),
+    )
     if (other === undefined || name === undefined) return
     this.#toRevoke.delete(name)
-    const rotation: Command = { kind: 'changePassword', name, passwordHash: 'second', keepOldUntilMs: 1 }
-    this.#propose(
-      other,
-      this.#world.chance(0.5) ? rotation : { kind: 'setUserTags', name, tags: ['monitoring'] },
-      () => {},
-    )
+    for (let changes = 1 + this.#world.random.below(CONFLICTS_MAX); changes > 0; changes -= 1) {
+      const rotation: Command = { kind: 'changePassword', name, passwordHash: `other-${changes}`, keepOldUntilMs: 1 }
+      const tagging: Command = { kind: 'setUserTags', name, tags: [`tag-${changes}`] }
+      this.#propose(other, this.#world.chance(0.3) ? rotation : tagging, () => {})
+    }
     const deletes = this.#world.chance(0.5)
     const command: Command = deletes ? { kind: 'deleteUser', name } : { kind: 'changePassword', name, passwordHash: '' }
     this.#propose(node, command, (outcome) => {

@@ -10,15 +10,15 @@
  * entries.
  * PRODUCER-4 The leader refuses the batches of a node that was declared down or removed. They may have been delayed for
  * the length of a partition, and their publishers may have given the same ids to other messages since. A batch from
- * before an absence stays refused after its node has returned.
+ * before an absence stays refused after its node has returned. One that the log already has is still confirmed.
  * PRODUCER-5 A publisher learns that it is fenced (`PublisherFence`) before any confirm of a batch that was not stored.
  * PRODUCER-6 Messages that `mayWait` have batches of their own, which stay while the stream is unavailable, and block no
  * publisher meanwhile. If this node stops before they are answered, they join its waiting publishes on disk.
  * PRODUCER-7 A full window refuses no write while the stream has a leader and a majority: the gate makes publishers wait.
  * PRODUCER-8 A large message is converted and held once for all its streams, and so is any but a tiny one while the node's
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
- * PRODUCER-9 The batches that `mayWait` have no publishing ids, so they outlast a refusal under PRODUCER-4. They are sent
- * again at each check, with their own sequences, until the leader counts this node as running.
+ * PRODUCER-9 The batches that `mayWait` have no publishing ids, so they outlast every refusal. They are sent
+ * again at each check, with their own sequences, until the leader can store them and counts this node as running.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -30,7 +30,7 @@ import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
 import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
-import { type Batch, causeOfRefusal, SENDER_IS_DOWN } from '../protocol/stream-messages.ts'
+import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
 import { ownReturns, type StreamNode } from '../replica/stream-node.ts'
 import type { LeaderLink } from './leader-link.ts'
 import { type OutgoingBatch, PacedSender } from './paced-sender.ts'
@@ -102,6 +102,7 @@ export class StreamProducer {
   #answered = 0
   /** PRODUCER-9. The leader has refused unanswered batches, which have yet to be sent again. */
   #hasRefused = false
+  #refusalText = ''
   /** PRODUCER-9. This node knows of all refusals below this sequence, which no batch has. */
   #resentAt = 0
   /** When a tick first found the stream without a leader or a majority. */
@@ -133,7 +134,7 @@ export class StreamProducer {
   }
 
   get awaitsAnswers(): boolean {
-    return this.#state === 'accepting' && this.#unanswered.length + this.#openEntries > 0
+    return this.#state === 'accepting' && !this.#hasRefused && this.#unanswered.length + this.#openEntries > 0
   }
 
   get #openEntries(): number {
@@ -287,25 +288,26 @@ export class StreamProducer {
 
   refused(sequence: number, text: string): void {
     const batch = this.#unanswered.find(({ message }) => message.sequence === sequence)
-    if (batch === undefined) return
+    if (batch === undefined || (batch.mayWait && this.#hasRefused)) return
     const { vhost, name } = this.#link.record
-    if (batch.done === undefined) this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
+    if (batch.done === undefined && !batch.mayWait)
+      this.#node.log.warn('stream write refused', { vhost, stream: name, reason: text })
     // A confirm stands for all earlier entries, so refused entries make everything after them fail too.
     const error = { kind: 'unavailable', text } as const
     if (chunkEntries(batch.chunk) === 0)
       this.#release(this.#unanswered.splice(this.#unanswered.indexOf(batch), 1), error)
-    else if (text === SENDER_IS_DOWN) this.#failAllButWaiting()
-    else this.#answerAll(error, causeOfRefusal(text))
+    else this.#failAllButWaiting(text)
   }
 
-  #failAllButWaiting(): void {
+  #failAllButWaiting(text: string): void {
     if (this.#mayWait) this.seal()
-    this.#answerAll({ kind: 'unavailable', text: SENDER_IS_DOWN }, causeOfRefusal(SENDER_IS_DOWN), true)
+    this.#answerAll({ kind: 'unavailable', text }, causeOfRefusal(text), true)
     this.#hasRefused = this.#unanswered.some(({ mayWait }) => mayWait)
+    this.#refusalText = text
   }
 
   #resendRefused(): void {
-    this.#failAllButWaiting() // The leader refuses every batch that was sealed since the first refusal.
+    this.#failAllButWaiting(this.#refusalText) // The leader refuses every batch that was sealed since the first refusal.
     this.#hasRefused = false
     this.#sequence += 1
     this.#resentAt = this.#sequence

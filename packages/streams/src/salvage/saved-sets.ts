@@ -26,6 +26,8 @@ export interface SavedStream extends QueueIdentity {
     readonly incarnation?: number
     /** Retention or compaction had removed the chunk at `index`. */
     readonly isRemoved?: boolean
+    /** The log was cut without a comparison, so the logs may already differ before `index`. */
+    readonly mayForkEarlier?: boolean
   }
   /** As in `isTargetDeleted`. */
   readonly hadTarget?: boolean | undefined
@@ -100,6 +102,10 @@ export class SavedSet {
     return Object.values(this.contents)
       .flat()
       .reduce((end, [first, count]) => Math.max(end, first + count), 0)
+  }
+
+  get fileCount(): number {
+    return this.#files.size
   }
 
   get isEmpty(): boolean {

@@ -52,6 +52,10 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
       'if (eraOf(index) > 0) throw new RangeError()\n  return',
     ],
   }),
+  ...onlyIn('retention', 'packages/broker/src/dead-letters/unroutable-budget.ts', {
+    'ignores-the-limit': ['if (leader === undefined) return', 'return', 'SIM-RETAIN-2'],
+    'drops-within-the-limit': ['const shareBytes = shares.get(uid) ?? 0', 'const shareBytes = 0', 'SIM-RETAIN-1'],
+  }),
   ...onlyIn('copies', 'packages/cluster/src/peers/process-guard.ts', {
     'accepts-every-process': ['address === undefined || this.#isAccepted(peer)', 'true', 'DUPLICATE-1'],
   }),
@@ -144,7 +148,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     ],
   }),
   ...onlyIn('stalls', 'packages/cluster/src/membership/absences.ts', {
-    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
+    'ends-an-absence-at-once': ['elapsedMs >= this.#timeoutMs() + (isBack ? CATCH_UP_MS : 0)', 'true', 'ABSENCE-7'],
   }),
   ...onlyIn('stalls', 'packages/session/src/consuming/consumers.ts', {
     'keeps-the-consumer-of-a-former-leader': ['return record.mirrors.length > 0', 'return false', 'ABSENCE-6'],
