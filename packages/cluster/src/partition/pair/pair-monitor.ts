@@ -71,7 +71,7 @@ export class PairMonitor {
     if (watched.join() !== this.#watched) lanes.watchExits(watched)
     this.#watched = watched.join()
 
-    this.#unreached.tick()
+    if (applies) this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
     if (this.takeover.hasOpenClaim && this.#host.hasLeader())
