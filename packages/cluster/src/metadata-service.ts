@@ -146,11 +146,10 @@ export class MetadataService implements MetadataAccess {
     const { tickMs } = this.#settings
     const isAlone = (): boolean => this.isLeader && this.#standing.isAnnounced && this.#watch.peers().length === 0
     this.#ticker = new Ticker({ clock, timers, tickMs, isAlone, onTick: (nowMs, owed) => this.#tick(nowMs, owed) })
-    const startsLineages = (): boolean => this.#partition.startsLineages
-    this.#coordinator = new MembershipCoordinator(this.#host, startsLineages)
+    this.#coordinator = new MembershipCoordinator(this.#host, () => this.#partition.startsLineages)
     this.#isolation = new IsolationDetector(self.id, this.#watch.detector, this.#watch.settings)
     this.#absences = new Absences(this.#host, () => absenceTimeoutMs(this.#settings, this.#watch.settings))
-    this.#duties = new LeaderDuties(this.#host, this.#absences, startsLineages, () => this.#partition.pair.applies)
+    this.#duties = new LeaderDuties(this.#host, this.#absences, () => this.#partition.startsLineages)
     this.#health = new HealthWatch(this.#host, { ...options, sendHeartbeats: () => this.#watch.beat() })
     this.#demotions = new Demotions(this.#host, this.#health)
     this.majority = new IntactMajority(this.#host, (by) => this.#partitionNotifier.superseded(by))
@@ -182,7 +181,7 @@ export class MetadataService implements MetadataAccess {
       formerHeartbeatMs: this.#options.formerHeartbeatMs,
       startsLineages: () => this.#startUp === undefined && self.role === 'disc' && this.#partition.startsOwnLineages,
       tickMs: this.#settings.tickMs,
-      isCurrent: (nowMs) => this.isCurrent(nowMs),
+      isCurrentWith: (peer, nowMs) => this.#partition.pair.includes(peer) && this.isCurrent(nowMs),
       onRaftMessage: (message) => this.#replica.step(message),
       onVisibilityMessage: (from, message) => this.#replica.visibility.receive(from, message),
       onVitals: (vitals) => {

@@ -57,7 +57,7 @@ export {
   type HistoryPoint,
   hasOnlyFallenBehind,
   historyPointOf,
-  isIdOfIndex,
+  isJustPromoted,
   type LineageStart,
 } from './history/lineage.ts'
 export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'
@@ -65,6 +65,17 @@ export { termStartsAfter } from './history/term-starts.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'
+export {
+  arbiterOf,
+  arbiterRecord,
+  arbiterSetBy,
+  discMembers,
+  dueArbiter,
+  pairArbiter,
+  tieBreakerRecord,
+  unreachedRamNodes,
+  unreachedRecord,
+} from './pair-roles.ts'
 export * from './patterns/pattern.ts'
 export {
   isForQueueType,
@@ -180,17 +191,6 @@ export {
 } from './standby/standby-replicas.ts'
 export { isCopyPaused, syncsAutomatically } from './state/automatic-copies.ts'
 export { performAll } from './state/decision.ts'
-export {
-  arbiterOf,
-  arbiterRecord,
-  arbiterSetBy,
-  discMembers,
-  dueArbiter,
-  pairArbiter,
-  tieBreakerRecord,
-  unreachedRamNodes,
-  unreachedRecord,
-} from './state/pair-roles.ts'
 export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
 export { gain as spreadGain, hasLabels, haveSameLabels } from './state/spread.ts'

@@ -5,10 +5,11 @@
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
 import { drawLineage, type NodeIncarnation } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
+import { WatchedPeers } from '../host/watched-peers.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
 import { PairMonitor } from './pair/pair-monitor.ts'
-import { effectiveHandling, type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
+import { type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -42,6 +43,7 @@ export class PartitionMonitor {
   readonly #lineageCheck: LineageCheck
   readonly #partitionMerge: PartitionMerge
   readonly #quorumAdvice: QuorumLossAdvice
+  readonly #watchedPeers: WatchedPeers
   #cutOffSinceMs: number | undefined = undefined
   #isRefusing = false
   /** The value of `reachesDisc` at the last `refusing` event. */
@@ -54,10 +56,10 @@ export class PartitionMonitor {
     this.#policy = new PartitionPolicy(handling)
     this.#partitionMerge = new PartitionMerge(host, events)
     this.#lineageCheck = new LineageCheck(host)
+    this.#watchedPeers = new WatchedPeers(host)
     const isCutOff = () => this.#policy.isCutOff
-    const isPair = () => effectiveHandling(handling, shapeOf(host.metadata)).kind === 'pair'
-    this.pair = new PairMonitor(host, isPair, isCutOff)
-    this.#quorumAdvice = new QuorumLossAdvice(host, isPair)
+    this.pair = new PairMonitor(host, handling, isCutOff)
+    this.#quorumAdvice = new QuorumLossAdvice(host, () => this.pair.applies)
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
     this.promotion = new SitePromotion(host, () => this.#election.position())
   }
@@ -126,6 +128,7 @@ export class PartitionMonitor {
     this.#partitionMerge.tick(nowMs, isRunning)
     this.#quorumAdvice.tick(nowMs, () => this.#election.position())
     this.promotion.tick(nowMs)
+    this.#watchedPeers.tick(this.pair.applies)
     this.pair.tick()
     if (isRunning) this.applyPolicy(nowMs)
   }

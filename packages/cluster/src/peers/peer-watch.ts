@@ -37,6 +37,7 @@ import { PeerBook } from './peer-book.ts'
 import { PeerClocks } from './peer-clocks.ts'
 import { PeerRequests } from './peer-requests.ts'
 import { MISSED_HEARTBEATS_MAX, PeerSettings } from './peer-settings.ts'
+import { SuspendedTime } from './suspended-time.ts'
 
 interface PeerWatchOptions {
   readonly self: LocalMember
@@ -52,8 +53,8 @@ interface PeerWatchOptions {
   /** Whether this node continues without a majority. */
   readonly startsLineages: () => boolean
   readonly tickMs: number
-  /** Whether no other node can have continued without this one (EXIT-2). */
-  readonly isCurrent: (nowMs: number) => boolean
+  /** Whether the peer is a disc node of a pair, and cannot have continued without this node (EXIT-2). */
+  readonly isCurrentWith: (peer: NodeId, nowMs: number) => boolean
   readonly onRaftMessage: (message: Message) => void
   readonly onVisibilityMessage: (from: NodeId, message: AppliedMessage | VisibleMessage) => void
   /** Called when this node suspects a peer that has exited, or when a peer reports fewer reachable members. */
@@ -74,6 +75,7 @@ export class PeerWatch {
   readonly exits = new ExitEvidence()
   readonly settings: PeerSettings
   readonly #clocks: PeerClocks
+  readonly #suspended: SuspendedTime
   readonly #options: PeerWatchOptions
   readonly #book: PeerBook
   readonly #reachableListeners = new Set<(node: NodeId, reachable: boolean) => void>()
@@ -93,6 +95,7 @@ export class PeerWatch {
     this.#book = new PeerBook(self.id, contacts, self.firstNode, options.relocate)
     this.settings = new PeerSettings(options)
     this.#clocks = new PeerClocks(clock)
+    this.#suspended = new SuspendedTime(clock)
     this.detector = new FailureDetector({
       timeoutMs: (node) => this.settings.timeoutMs(node),
       tickMs,
@@ -226,7 +229,7 @@ export class PeerWatch {
 
   tick(nowMs: number): void {
     this.requests.tick(nowMs)
-    this.#compareClocks()
+    this.#suspended.measure(this.settings.inheritedLeaseMs)
     // The address of a container vanishes with its process, so no connection is refused.
     for (const node of this.exits.undisputed(nowMs))
       if (this.detector.isUp(node) && this.detector.incarnation(node) === this.exits.exitedIncarnation(node))
@@ -423,15 +426,15 @@ export class PeerWatch {
   }
 
   #onExitWatch(peer: NodeId, incarnation: number, state: 'open' | 'ended'): void {
-    const nowMs = this.#options.clock.nowMs()
-    this.#compareClocks()
-    if (state === 'open') this.exits.reopened(peer, incarnation)
-    else this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrent(nowMs), nowMs })
-  }
+    if (state === 'open') {
+      this.exits.reopened(peer, incarnation)
+      return
+    }
 
-  #compareClocks(): void {
-    const { clock } = this.#options
-    this.exits.compareClocks(clock.nowMs(), clock.wallMs(), this.settings.leaseMs)
+    const nowMs = this.#options.clock.nowMs()
+    const suspendedMs = this.#suspended.measure(this.settings.inheritedLeaseMs)
+    this.exits.ended(peer, incarnation, { isCurrent: this.#options.isCurrentWith(peer, nowMs + suspendedMs), nowMs })
+    if (this.detector.isGone(peer, incarnation)) this.#options.onLoss() // The refused connection came first (EXIT-4).
   }
 
   /** Steps the failure detector and notifies the listeners. Returns true if any peer's state changed. */

@@ -1,6 +1,7 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import { followsOldRule } from '../formats/old-rules.ts'
+import { unreachedRamNodes, unreachedRecord } from '../pair-roles.ts'
 import type {
   Bootstrap,
   EnableAllFeatureFlags,
@@ -11,7 +12,6 @@ import type {
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
-import { unreachedAtForcedStart } from '../state/pair-roles.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'
@@ -96,7 +96,7 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
       changePrimarySite(target, starter.site, 'forced', command.unreachable)
     else cancelSwitchover(target)
 
-    if (takesOver === true && hasCapability(state.featureFlags, 'safePairs')) recordUnreachedRamNodes(target)
+    if (takesOver === true) recordUnreachedRamNodes(target)
     const isOrdered = !followsOldRule(state.featureFlags, 'successorsAreUnordered')
     const mayReturn =
       apart !== undefined && apart.length > 0 && !followsOldRule(state.featureFlags, 'unreachableIsDown')
@@ -114,15 +114,20 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
   return isForced ? change((target) => performAll(steps(target))) : changeInSteps(steps)
 }
 
+/** PAIR-7. A forced start marks every member as down, although the ram nodes of a pair may be serving alone. */
 function recordUnreachedRamNodes(target: Change): void {
-  const { members, parameters } = target.state
-  const record = unreachedAtForcedStart({
-    members: () => [...members.values()].filter(({ isStandby }) => !isStandby),
-    parameter: (place) => parameters.get(parameterKey(place)),
-  })
-  if (record === undefined) return
-  const { kind: _kind, ...parameter } = record
-  target.putParameter(parameter)
+  const { featureFlags, members, parameters } = target.state
+  const primary = [...members.values()].filter(({ isStandby }) => !isStandby)
+  if (!hasCapability(featureFlags, 'safePairs') || primary.filter(({ role }) => role === 'disc').length > 2) return
+
+  const recorded = unreachedRamNodes({ parameter: (place) => parameters.get(parameterKey(place)) })
+  const unreached = primary.filter(
+    ({ id, role, firstNode, running }) =>
+      role === 'ram' && firstNode === undefined && (running || recorded.includes(id)),
+  )
+  if (unreached.length === 0) return
+  const { kind: _kind, ...record } = unreachedRecord(unreached.map(({ id }) => id))
+  target.putParameter(record)
 }
 
 /** The nodes that keep running in a new lineage. Only in a pair can the starter's node group follow it (LINEAGE-3). */

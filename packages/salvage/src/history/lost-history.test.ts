@@ -158,10 +158,14 @@ test.each([
   expect((await readLostHistory(disk))?.hasNotForked).toBe(expected)
 })
 
-test.each([false, true])('PLAN-9: a replaced node saves its messages (older history: %s)', async (hasOlder) => {
+test.each([
+  ['no history', undefined],
+  ['an unforked history', { ...HISTORY, hasNotForked: true }],
+  ['an unforked history that it has saved', { ...HISTORY, hasNotForked: true, dropped: [] }],
+])('WIPED-5: a replaced node with %s on its disk salvages although one side has continued', async (_case, older) => {
   const disk = new MemoryDisk()
-  if (hasOlder) await writeHistory(disk, { ...HISTORY, hasNotForked: true })
-  await rememberHistory(disk, { self: 'b', lineage: 4, incarnation: 1, partedOf: () => [], wasReplaced: true })
+  if (older !== undefined) await writeHistory(disk, older)
+  await rememberHistory(disk, { self: 'self', lineage: 4, incarnation: 7, metadata: undefined, wasReplaced: true })
   await noteUnforkedHistory(disk, { lineages: [{ lineage: 4 }, { lineage: 5, isExclusive: true }] })
-  expect((await readLostHistory(disk))?.hasNotForked).toBeUndefined()
+  expect((await readLostHistory(disk)).hasNotForked).toBeUndefined()
 })

@@ -1,34 +1,26 @@
 /**
- * The part of partition handling for one or two disc nodes (pair-rules.ts). It watches the other nodes for an exit, and on
- * the Raft leader it keeps the roles in the metadata current.
+ * The part of partition handling for one or two disc nodes (pair-rules.ts). On the Raft leader it keeps the roles in
+ * the metadata current.
  */
 import type { NodeId } from '@warren/kernel'
-import {
-  arbiterOf,
-  arbiterRecord,
-  type Command,
-  dueArbiter,
-  type MemberRecord,
-  unreachedRamNodes,
-  unreachedRecord,
-} from '@warren/model'
+import { arbiterOf, arbiterRecord, type Command, dueArbiter, unreachedRamNodes, unreachedRecord } from '@warren/model'
 import type { ClusterHost } from '../../host/cluster-host.ts'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
+import { effectiveHandling, type PartitionHandling, shapeOf } from '../partition-handling.ts'
 import { PairTakeover } from './pair-takeover.ts'
 import { UnreachedRamNodes } from './unreached-ram-nodes.ts'
 
 export class PairMonitor {
   readonly takeover: PairTakeover
   readonly #host: ClusterHost
-  readonly #applies: () => boolean
+  readonly #handling: PartitionHandling
   readonly #unreached: UnreachedRamNodes
-  #watched = ''
   #isProposing = false
 
   /** `isCutOff` is true only for a node that has announced itself. */
-  constructor(host: ClusterHost, applies: () => boolean, isCutOff: () => boolean) {
+  constructor(host: ClusterHost, handling: PartitionHandling, isCutOff: () => boolean) {
     this.#host = host
-    this.#applies = applies
+    this.#handling = handling
     this.#unreached = new UnreachedRamNodes(host)
     const isDue = (): boolean =>
       isCutOff() && this.applies && host.ownVitals().isRunning && !host.promotions.isOutranked
@@ -36,7 +28,12 @@ export class PairMonitor {
   }
 
   get applies(): boolean {
-    return this.#applies()
+    return effectiveHandling(this.#handling, shapeOf(this.#host.metadata)).kind === 'pair'
+  }
+
+  /** Whether these rules apply, and the node is one of the disc nodes. */
+  includes(node: NodeId): boolean {
+    return this.applies && this.#host.metadata.member(node)?.role === 'disc'
   }
 
   /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
@@ -55,23 +52,16 @@ export class PairMonitor {
     return voters.includes(arbiter) ? [arbiter] : [...voters, arbiter]
   }
 
-  /** Returns a callback that withholds the success of a revocation while a ram node may serve alone (PAIR-7). */
+  /** PAIR-7. */
   guardRevocation(command: Command, done: ProposeDone): ProposeDone {
     const guarded = this.#unreached.guard(command, done)
     return guarded === done || this.applies ? guarded : done
   }
 
   tick(): void {
-    const { self, node, metadata, lanes, isStandby } = this.#host
+    const { node, metadata } = this.#host
     const { applies } = this
-    const isWatched = ({ id, role, firstNode }: MemberRecord): boolean =>
-      id !== self.id && (role === 'disc' || (self.role === 'disc' && firstNode === undefined))
-    const others = applies && !isStandby(self.id) ? [...metadata.members()].filter(isWatched) : []
-    const watched = others.map(({ id }) => id)
-    if (watched.join() !== this.#watched) lanes.watchExits(watched)
-    this.#watched = watched.join()
-
-    if (applies) this.#unreached.tick()
+    this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
     if (this.takeover.hasOpenClaim && this.#host.hasLeader())
