@@ -174,7 +174,8 @@ async function planQueues(
     const lost = known.get(uid)
     const sameUid = metadata.queueByUid(uid)
     if (lost?.isOutdated === true && role === undefined) continue
-    if (history.hasNotForked === true && !(sameUid !== undefined && promotesAnyMirror(sameUid))) continue // PLAN-9
+    // PLAN-9. The cluster has every confirmed message, unless it has promoted a mirror that was not in sync.
+    if (history.hasNotForked === true && !(sameUid !== undefined && promotesAnyMirror(sameUid))) continue
     const isOtherQueue =
       lost?.sharedEpoch === 0 || (lost !== undefined && sameUid !== undefined && !isSameQueue(lost, sameUid))
     const found = isOtherQueue ? undefined : sameUid

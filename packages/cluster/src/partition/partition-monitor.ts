@@ -9,7 +9,7 @@ import { WatchedPeers } from '../host/watched-peers.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { LineageCheck } from './lineage-check.ts'
 import { PairMonitor } from './pair/pair-monitor.ts'
-import { type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
+import { effectiveHandling, type PartitionHandling, shapeOf, startsLineages } from './partition-handling.ts'
 import { PartitionMerge, type PartitionMergeEvents } from './partition-merge.ts'
 import { PartitionPolicy, type PartitionView } from './partition-policy.ts'
 import { QuorumLossAdvice } from './quorum-loss-advice.ts'
@@ -58,8 +58,9 @@ export class PartitionMonitor {
     this.#lineageCheck = new LineageCheck(host)
     this.#watchedPeers = new WatchedPeers(host)
     const isCutOff = () => this.#policy.isCutOff
-    this.pair = new PairMonitor(host, handling, isCutOff)
-    this.#quorumAdvice = new QuorumLossAdvice(host, () => this.pair.applies)
+    const isPair = () => effectiveHandling(handling, shapeOf(host.metadata)).kind === 'pair'
+    this.pair = new PairMonitor(host, isPair, isCutOff)
+    this.#quorumAdvice = new QuorumLossAdvice(host, isPair)
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
     this.promotion = new SitePromotion(host, () => this.#election.position())
   }

@@ -6,21 +6,20 @@ import type { NodeId } from '@warren/kernel'
 import { arbiterOf, arbiterRecord, type Command, dueArbiter, unreachedRamNodes, unreachedRecord } from '@warren/model'
 import type { ClusterHost } from '../../host/cluster-host.ts'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
-import { effectiveHandling, type PartitionHandling, shapeOf } from '../partition-handling.ts'
 import { PairTakeover } from './pair-takeover.ts'
 import { UnreachedRamNodes } from './unreached-ram-nodes.ts'
 
 export class PairMonitor {
   readonly takeover: PairTakeover
   readonly #host: ClusterHost
-  readonly #handling: PartitionHandling
+  readonly #applies: () => boolean
   readonly #unreached: UnreachedRamNodes
   #isProposing = false
 
   /** `isCutOff` is true only for a node that has announced itself. */
-  constructor(host: ClusterHost, handling: PartitionHandling, isCutOff: () => boolean) {
+  constructor(host: ClusterHost, applies: () => boolean, isCutOff: () => boolean) {
     this.#host = host
-    this.#handling = handling
+    this.#applies = applies
     this.#unreached = new UnreachedRamNodes(host)
     const isDue = (): boolean =>
       isCutOff() && this.applies && host.ownVitals().isRunning && !host.promotions.isOutranked
@@ -28,7 +27,7 @@ export class PairMonitor {
   }
 
   get applies(): boolean {
-    return effectiveHandling(this.#handling, shapeOf(this.#host.metadata)).kind === 'pair'
+    return this.#applies()
   }
 
   /** Whether these rules apply, and the node is one of the disc nodes. */
@@ -52,7 +51,7 @@ export class PairMonitor {
     return voters.includes(arbiter) ? [arbiter] : [...voters, arbiter]
   }
 
-  /** PAIR-7. */
+  /** Returns a callback that withholds the success of a revocation while a ram node may serve alone (PAIR-7). */
   guardRevocation(command: Command, done: ProposeDone): ProposeDone {
     const guarded = this.#unreached.guard(command, done)
     return guarded === done || this.applies ? guarded : done
@@ -61,7 +60,7 @@ export class PairMonitor {
   tick(): void {
     const { node, metadata } = this.#host
     const { applies } = this
-    this.#unreached.tick()
+    if (applies) this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
     if (this.takeover.hasOpenClaim && this.#host.hasLeader())
