@@ -65,17 +65,6 @@ export { termStartsAfter } from './history/term-starts.ts'
 export { CLUSTER_WIDE, type DefinitionOwner, DefinitionTotals } from './memory/definition-totals.ts'
 export type { MergeOrigin } from './merge/prepare-merge.ts'
 export * from './metadata.ts'
-export {
-  arbiterOf,
-  arbiterRecord,
-  arbiterSetBy,
-  discMembers,
-  dueArbiter,
-  pairArbiter,
-  tieBreakerRecord,
-  unreachedRamNodes,
-  unreachedRecord,
-} from './pair-roles.ts'
 export * from './patterns/pattern.ts'
 export {
   isForQueueType,
@@ -191,6 +180,17 @@ export {
 } from './standby/standby-replicas.ts'
 export { isCopyPaused, syncsAutomatically } from './state/automatic-copies.ts'
 export { performAll } from './state/decision.ts'
+export {
+  arbiterOf,
+  arbiterRecord,
+  arbiterSetBy,
+  discMembers,
+  dueArbiter,
+  pairArbiter,
+  tieBreakerRecord,
+  unreachedRamNodes,
+  unreachedRecord,
+} from './state/pair-roles.ts'
 export { MARKER_PROPOSER, proposerName } from './state/proposer-sessions.ts'
 export { begunIndex, hasAppliedMirrors } from './state/slices/sliced-command.ts'
 export { gain as spreadGain, hasLabels, haveSameLabels } from './state/spread.ts'

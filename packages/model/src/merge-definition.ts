@@ -14,7 +14,6 @@ import { followsOldRule } from './formats/old-rules.ts'
 import { historyPointOf, includes } from './history/lineage.ts'
 import { revokedBy, revokedByMerge } from './merge/revoked-by.ts'
 import { isInUse, waitsFor } from './merge/used-queues.ts'
-import { isLeaderRecord } from './pair-roles.ts'
 import type {
   ChangeQueue,
   Command,
@@ -26,6 +25,7 @@ import type {
 import { UNREACHABLE_MEMBER } from './schema/parameters.ts'
 import type { QueueRecord } from './schema/record.ts'
 import { change, changeTo, type Decision, keep } from './state/decision.ts'
+import { isLeaderRecord } from './state/pair-roles.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'

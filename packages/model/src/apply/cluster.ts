@@ -1,7 +1,6 @@
 /** Commands that concern the whole cluster. */
 import type { NodeId, UserName, VhostName } from '@warren/kernel'
 import { followsOldRule } from '../formats/old-rules.ts'
-import { unreachedRamNodes, unreachedRecord } from '../pair-roles.ts'
 import type {
   Bootstrap,
   EnableAllFeatureFlags,
@@ -12,6 +11,7 @@ import type {
 import type { Change } from '../state/change.ts'
 import { change, changeInSteps, type Decision, keep, performAll, refuse, type Steps } from '../state/decision.ts'
 import { withSiblings } from '../state/groups/node-groups.ts'
+import { unreachedRamNodes, unreachedRecord } from '../state/pair-roles.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
 import { hasCapability } from '../upgrades/capabilities.ts'

@@ -6,11 +6,11 @@
  * records the arbiter, so that each change of it is one entry that both disc nodes have stored.
  */
 import type { NodeId, NodeName } from '@warren/kernel'
-import type { Command, SetParameter } from './schema/command.ts'
-import { parseJson } from './schema/json-value.ts'
-import { PAIR_ROLE } from './schema/parameters.ts'
-import type { MemberRecord, ParameterRecord } from './schema/record.ts'
-import { isSameMachine } from './state/spread.ts'
+import type { Command, SetParameter } from '../schema/command.ts'
+import { parseJson } from '../schema/json-value.ts'
+import { PAIR_ROLE } from '../schema/parameters.ts'
+import type { MemberRecord, ParameterRecord } from '../schema/record.ts'
+import { isSameMachine } from './spread.ts'
 
 type Place = Pick<ParameterRecord, 'component' | 'vhost' | 'name'>
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { startLineage } from './builders.arbitrary.ts'
-import { currentCluster, hare, mole } from './metadata.arbitrary.ts'
-import { Metadata } from './metadata.ts'
+import { startLineage } from '../builders.arbitrary.ts'
+import { currentCluster, hare, mole } from '../metadata.arbitrary.ts'
+import { Metadata } from '../metadata.ts'
 import { arbiterRecord, dueArbiter, tieBreakerRecord, unreachedRecord } from './pair-roles.ts'
 
 const disc = (id, fields = {}) => ({ id, name: `rabbit@${id}`, role: 'disc', running: true, ...fields })
