@@ -3,6 +3,7 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 
 const QUEUES = 'packages/broker/src/queues'
 const MOVES_TEST = 'packages/sim/src/rules/leader-moves.test.ts'
+const STOP_TEST = 'packages/amqp/src/channel/publishing/stopping-leader.test.ts'
 
 export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', 'packages/queue/src/mirror/producer-table.ts', MOVES_TEST, {
@@ -25,5 +26,11 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('moves', `${QUEUES}/directory/await-replication.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'stops-before-the-replication': ['unreplicated.length > 0', 'false'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/remote/resend/keep-unreplicated.ts`, STOP_TEST, {
+    'stops-without-saving-unreplicated-publishes': ['waiting.keep([uid], message, sentAs)', '', 'FORWARD-8'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/remote/waiting/sent-copies.ts`, STOP_TEST, {
+    'repeats-what-its-own-log-has': ['ledCount === record.epoch - epoch', 'false', 'FORWARD-8'],
   }),
 ]

@@ -7,7 +7,6 @@ import type { MetadataAccess } from '@warren/cluster'
 import {
   afterOnSharedTick,
   type Clock,
-  type Log,
   type LogIndex,
   type NodeId,
   type Position,
@@ -99,7 +98,6 @@ export class QueueParts {
   readonly #account: Account
   readonly #commits: CommitService | undefined
   readonly #messageLog: MessageLog
-  readonly #log: Log
   readonly #turn: Turn
   readonly #clock: Clock
   readonly #timers: Timers
@@ -118,7 +116,6 @@ export class QueueParts {
     this.#directory = directory
     this.#account = options.account
     this.#messageLog = messageLog
-    this.#log = options.log.scope('queue')
     this.#turn = turn
     this.#clock = clock
     this.#timers = options.timers
@@ -138,7 +135,7 @@ export class QueueParts {
     const shared = {
       ...settings,
       ...this.#lookups(),
-      log: this.#log,
+      log: options.log.scope('queue'),
       stored: this.stored,
       lengthLimits: this.lengthLimits,
       leadership: this.leadership,
@@ -302,7 +299,7 @@ export class QueueParts {
       awaitedCount -= 1
       if (awaitedCount === 0) done?.()
     }
-    const dependencies = { messageLog: this.#messageLog, waiting: this.#waiting, log: this.#log }
+    const dependencies = { messageLog: this.#messageLog, waiting: this.#waiting, log: this.local.log }
     keepUnreplicated(this.local.all(), { ...dependencies, wallMs: this.#clock.wallMs() }, partClosed)
     this.links.close(done && partClosed)
   }
