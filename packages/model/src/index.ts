@@ -57,7 +57,7 @@ export {
   type HistoryPoint,
   hasOnlyFallenBehind,
   historyPointOf,
-  isIdOfIndex,
+  isJustPromoted,
   type LineageStart,
 } from './history/lineage.ts'
 export { awaitsReturn, hasEnded, isReplaceable, livesAlone } from './history/node-life.ts'

@@ -41,6 +41,8 @@ const MERGE_MS = 4_000
 const REDELIVERY_MS = 4_000
 /** The next reservation of indexes needs a metadata quorum, which may be missing until the workload's faults end. */
 const RESERVATION_MS = 15_000
+/** A message stays lost when the replica that has corrupted it is removed. */
+const WHOLE_RUN_MS = 600_000
 
 /** A refused request ends its channel or connection, depending on the protocol. */
 const CLOSES: readonly RowOutcome[] = ['close', 'closeChannel']
@@ -141,7 +143,7 @@ export const CAUSE_TABLE = {
     faults: OUTAGES,
     on: ['majority'],
     afterMs: MERGE_MS,
-    paragraph: ['guarantees.md#two-nodes', 'the bindings that were added on the other'],
+    paragraph: ['autoheal.md#limits-of-autoheal', 'the bindings that were added on the other'],
   },
   fullDisk: {
     causes: ['diskFull', 'queueNotReady'],
@@ -164,7 +166,7 @@ export const CAUSE_TABLE = {
     outcomes: ['drop', 'nack', 'cancel', ...CLOSES],
     faults: ['corruption'],
     on: ['node', 'replicas'],
-    afterMs: 0,
+    afterMs: WHOLE_RUN_MS,
     paragraph: ['guarantees.md#when-a-message-is-lost', 'corrupts'],
   },
   publisherCrashed: {
