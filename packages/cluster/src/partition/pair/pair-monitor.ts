@@ -61,7 +61,8 @@ export class PairMonitor {
   tick(): void {
     const { node, metadata } = this.#host
     const { applies } = this
-    this.#unreached.tick()
+    // With `auto`, the rules apply as soon as the flag is enabled or a third disc node leaves.
+    if (this.#handling.kind === 'auto') this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
     if (this.takeover.hasOpenClaim && this.#host.hasLeader())
