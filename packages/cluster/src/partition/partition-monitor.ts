@@ -59,7 +59,7 @@ export class PartitionMonitor {
     this.#watchedPeers = new WatchedPeers(host)
     const isCutOff = () => this.#policy.isCutOff
     const isPair = () => effectiveHandling(handling, shapeOf(host.metadata)).kind === 'pair'
-    this.pair = new PairMonitor(host, isPair, isCutOff)
+    this.pair = new PairMonitor(host, { isAuto: handling.kind === 'auto', applies: isPair, isCutOff })
     this.#quorumAdvice = new QuorumLossAdvice(host, isPair)
     this.#election = new SideElection(host, isCutOff, () => this.#startOwnLineage())
     this.promotion = new SitePromotion(host, () => this.#election.position())

@@ -9,15 +9,23 @@ import type { ProposeDone } from '../../interfaces/metadata-access.ts'
 import { PairTakeover } from './pair-takeover.ts'
 import { UnreachedRamNodes } from './unreached-ram-nodes.ts'
 
+interface PairConditions {
+  readonly isAuto: boolean
+  readonly applies: () => boolean
+  /** True only for a node that has announced itself. */
+  readonly isCutOff: () => boolean
+}
+
 export class PairMonitor {
   readonly takeover: PairTakeover
   readonly #host: ClusterHost
+  readonly #isAuto: boolean
   readonly #applies: () => boolean
   readonly #unreached: UnreachedRamNodes
   #isProposing = false
 
-  /** `isCutOff` is true only for a node that has announced itself. */
-  constructor(host: ClusterHost, applies: () => boolean, isCutOff: () => boolean) {
+  constructor(host: ClusterHost, { isAuto, applies, isCutOff }: PairConditions) {
+    this.#isAuto = isAuto
     this.#host = host
     this.#applies = applies
     this.#unreached = new UnreachedRamNodes(host)
@@ -61,7 +69,7 @@ export class PairMonitor {
     const { node, metadata } = this.#host
     const { applies } = this
     // With `auto`, the rules apply as soon as the flag is enabled or a third disc node leaves.
-    if (this.#handling.kind === 'auto') this.#unreached.tick()
+    if (this.#isAuto) this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.
     if (this.takeover.hasOpenClaim && this.#host.hasLeader())
