@@ -29,6 +29,7 @@ import {
   mayRefuse,
   QUEUE_TYPES,
   type QueueRecord,
+  replicasMin,
 } from '@warren/model'
 import type { LimitOwner, LimitTable } from '@warren/resources'
 import { AcknowledgementCommit } from './acknowledgement-commit.ts'
@@ -250,7 +251,9 @@ export class Committer {
   #lacksReplicas(stream: QueueRecord): boolean {
     if (!isBelowMinimum(stream)) return false
     const formerLeader = isJustPromoted(stream) ? stream.mirrors.at(-1) : undefined
-    return formerLeader === undefined || this.#dependencies.metadata.current.member(formerLeader)?.running !== true
+    if (formerLeader === undefined || stream.syncSet.includes(formerLeader)) return true
+    const isRunning = this.#dependencies.metadata.current.member(formerLeader)?.running === true
+    return !isRunning || stream.syncSet.length + 1 < replicasMin(stream)
   }
 
   #obstacleTo(targets: readonly QueueHandle[], isAnyLogged: boolean): CommitOutcome | undefined {
