@@ -266,6 +266,11 @@ export class MessageRef {
     if ((this.#flags & HEAD_ARRIVED) === 0) this.#arrival += ms
   }
 
+  /** For a copy that was read from the bytes of `original`, which lack the time that `waited` has added. */
+  takeAgeOf(original: MessageRef): void {
+    this.#arrival = original.#arrival
+  }
+
   /** Sets the arrival time by the receiving node's clock. Unlike an age, it ignores the time in transit. */
   setArrival(wallMs: number): void {
     this.#flags |= HEAD_ARRIVED

@@ -111,11 +111,11 @@ export class ProducerIntake implements ConfirmParts {
     const { source, contentEnd, recordBytes } = message
     this.#copies ??= new BodyCopies()
     const record = this.#copies.of(source.subarray(contentEnd - recordBytes, contentEnd)) // It was read from a record.
+    const copy = new MessageRef()
+    copy.read(record, 0, record.length)
+    copy.takeAgeOf(message)
     this.#held.push(() => {
-      if (this.#isClosed || queue.epoch !== epoch) return // The producer resends it.
-      const copy = new MessageRef()
-      copy.read(record, 0, record.length)
-      take(copy)
+      if (!this.#isClosed && queue.epoch === epoch) take(copy) // The producer resends it otherwise.
     })
     if (this.#held.length > 1) return
 
