@@ -85,8 +85,8 @@ function remainingPassword(
   const { passwordChange, command } = record
   if (passwordChange !== undefined && passwordChange.changedAt >= fork && lacks(seen, passwordChange.id)) return own
   if (!lacks(record.seen, lost.passwordChangeId)) return NO_PASSWORD
-  // Ending an overlap and returning to its old password are two choices of a password, so the winning side's applies.
-  if (command.kind === 'endPasswordOverlap') return own
+  // The end of an overlap has revoked the hash to which the losing side has returned.
+  if (command.kind === 'endPasswordOverlap') return NO_PASSWORD
   const isSetAfterReplacement = formerPasswords.includes(lost.passwordHash)
   return isSetAfterReplacement ? lost : NO_PASSWORD
 }

@@ -79,7 +79,7 @@ describe('the merge after a partition (MERGE-2)', () => {
     ['takes that end despite an extension', [rotate('b')], [end], [rotate('b', 200)], 'b'],
     ["keeps the winning side's end despite new tags", [rotate('b')], [setTags], [end], 'b'],
     ['keeps that end despite an extension', [rotate('b')], [rotate('b', 200)], [end], 'b'],
-    ['keeps that end although the old hash was imported again', [rotate('b')], [set('a')], [end], 'b'],
+    ['leaves no password if the losing side returned to that hash', [rotate('b')], [set('a')], [end], ''],
     ['takes the shorter overlap', [rotate('b')], [rotate('b', 50)], [rotate('b', 200)], 'b, a until 50'],
     ['drops a password that the losing side replaced at once', [], [set('c')], [rotate('b')], 'b'],
     ['drops a password that the winning side replaced at once', [], [rotate('b')], [set('c')], 'c'],
