@@ -205,6 +205,22 @@ describe('the gate', () => {
     whileLocked: (_, act) => act(),
   })
 
+  test("delays the search for another replica's entries until that replica has finished (REPUBLISH-4)", async () => {
+    const lock = Promise.withResolvers()
+    const { sequences, stream, save, tick } = setUp({
+      ...gateOf('all'),
+      whileLocked: (_, act) => lock.promise.then(act),
+    })
+    save('7-a', chunkOf(4, ['x', 'y']))
+    expect(await tick(), 'while the other replica has the lock').toEqual([])
+
+    sequences.set('amq.salvage.1.77', 4n)
+    stream.batches.push(chunkOf(0, ['x'], [idRunsEntry([idRun('amq.salvage.1.77', 0, idsOf(4))])]))
+    lock.resolve()
+
+    expect(await tick()).toEqual(['1.99 5'])
+  })
+
   test('selects the offsets to republish, and receives their number', async () => {
     const gate = gateOf({ 1: [[5, 2]] })
     const { save, tick } = setUp(gate)

@@ -68,6 +68,8 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
       'entries',
       'REPUBLISH-4',
     ],
+  }),
+  ...faultsIn('merge', REPUBLISHER, 'packages/streams/src/salvage/stream-republisher.test.ts', {
     'replicas-republish-at-once': ['gate?.whileLocked(record, sendFile, isContinued) ?? ', '', 'REPUBLISH-4'],
   }),
   ...faultsIn('merge', 'packages/streams/src/salvage/other-replicas.ts', STREAM_TEST, {
