@@ -142,7 +142,7 @@ export class MetadataRun {
 
   /** Until the feature flag is enabled, a node behind a rejecting firewall serves stale reads for the rest of its lease. */
   #staleMsMax({ process }: MetadataNode, { featureFlags }: Metadata): number {
-    if (hasCapability(featureFlags, 'safePairs')) return 0 // EXIT-4
+    if (hasCapability(featureFlags, 'safePairs')) return 0 // A refusal alone ends no lease (EXIT-4).
     return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS) ? STALE_MS_MAX : 0
   }
 

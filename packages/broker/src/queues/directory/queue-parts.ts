@@ -160,8 +160,7 @@ export class QueueParts {
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
     })
     this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
-    const { buffers } = options.messageLog
-    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
+    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers: messageLog.buffers })
     this.mirrors = new MirrorRegistry({
       ...shared,
       ownPublishes: this.resendBuffers,
@@ -173,7 +172,7 @@ export class QueueParts {
     const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
-    const served = { served: directory, streams: this.streams, incarnation, buffers }
+    const served = { served: directory, streams: this.streams, incarnation, buffers: messageLog.buffers }
     this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.current.lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
 
