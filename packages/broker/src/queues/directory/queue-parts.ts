@@ -34,6 +34,7 @@ import { PeerConnections } from '../remote/peers/peer-connections.ts'
 import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
+import { keepUnreplicated } from '../remote/resend/keep-unreplicated.ts'
 import type { ResendBuffer } from '../remote/resend/resend-buffer.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
@@ -159,8 +160,7 @@ export class QueueParts {
       lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
     })
     this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
-    const { buffers } = options.messageLog
-    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers })
+    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers: messageLog.buffers })
     this.mirrors = new MirrorRegistry({
       ...shared,
       ownPublishes: this.resendBuffers,
@@ -172,7 +172,7 @@ export class QueueParts {
     const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
     const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
     this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
-    const served = { served: directory, streams: this.streams, incarnation, buffers }
+    const served = { served: directory, streams: this.streams, incarnation, buffers: messageLog.buffers }
     this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.current.lineage })
     this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
 
@@ -292,7 +292,15 @@ export class QueueParts {
     this.#waiting.pause()
     this.resendBuffers.close()
     this.streams.close()
-    this.links.close(done)
+
+    let awaitedCount = 2
+    const partClosed = (): void => {
+      awaitedCount -= 1
+      if (awaitedCount === 0) done?.()
+    }
+    const dependencies = { messageLog: this.#messageLog, waiting: this.#waiting, log: this.local.log }
+    keepUnreplicated(this.local.all(), { ...dependencies, wallMs: this.#clock.wallMs() }, partClosed)
+    this.links.close(done && partClosed)
   }
 
   /** After a broadcast, every MQTT session has recovered messages. */
@@ -335,6 +343,7 @@ export class QueueParts {
         queue === undefined
           ? publishUnrouted({ ...settings, dispatcher: this.dispatcher, handleOf }, vhost, message, tracker)
           : this.dispatcher.publish([handleOf(queue)], 1, message, tracker, 0),
+      forward: (queue, message, sentAs) => this.resendBuffers.forward(queue, message, sentAs),
     })
   }
 
