@@ -45,6 +45,8 @@ import { SiteOperator } from './site-operator.ts'
 
 const TICK_MS_MAX = 80
 const RECOVERY_MS_MAX = 20_000
+/** A slow node is readmitted after 30 s without lag, or after 60 s if it has relapsed. */
+const PROBATION_MS_MAX = 65_000
 /** Includes the longest delay, and the retries of dead-lettering and of the consumer group. */
 const AUDIT_MS_MAX = 20_000
 /** A node dials again within half a second, and then needs a heartbeat and a few round trips. */
@@ -277,9 +279,8 @@ export class StandbyRun {
     await cluster.pass(world.between(0, 400))
 
     this.#faults.heal()
-    await cluster.poll(
+    await this.#awaitRecovery(
       'the switchover has ended',
-      RECOVERY_MS_MAX,
       () => hasEnded() || (cluster.isSettled() && operator.phase === undefined),
     )
     await this.#recover()
@@ -409,7 +410,7 @@ export class StandbyRun {
   /** Lets the workers finish, and collects the final results that the primary site owes. */
   async #audit(): Promise<void> {
     const [world, cluster, { ledger }] = [this.#world, this.#cluster, this.#context]
-    await cluster.poll('the primary site is ready', RECOVERY_MS_MAX, () => this.#sites.isPrimarySettled())
+    await this.#awaitRecovery('the primary site is ready', () => this.#sites.isPrimarySettled())
     if (!this.plan.hasWork) return
     world.note('audit')
     this.#context.activity = 'audit'
@@ -428,7 +429,19 @@ export class StandbyRun {
     const { failures, transitions } = this.#history
     this.#faults.heal()
     const hasRecovered = (): boolean => !failures.isOpen && !transitions.isOpen && this.#cluster.isSettled()
-    await this.#cluster.poll('both sites have recovered', RECOVERY_MS_MAX, hasRecovered)
+    await this.#awaitRecovery('both sites have recovered', hasRecovered)
+  }
+
+  /** A node that was excluded as slow stays out of sync during its probation, so the time limit begins again after it. */
+  async #awaitRecovery(what: string, isDone: () => boolean): Promise<void> {
+    const cluster = this.#cluster
+    const hasExclusion = (): boolean =>
+      cluster.hosts.some(({ broker }) => broker.directory.peerLateness().some(({ isExcluded }) => isExcluded))
+
+    await cluster.poll(what, RECOVERY_MS_MAX, () => isDone() || hasExclusion())
+    if (isDone()) return
+    await cluster.poll('the slow nodes are readmitted', PROBATION_MS_MAX, () => isDone() || !hasExclusion())
+    await cluster.poll(what, RECOVERY_MS_MAX, isDone)
   }
 
   /** Lets the clients work at their full rate. */
