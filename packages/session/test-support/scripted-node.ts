@@ -207,7 +207,12 @@ export class ScriptedNode {
       },
       dispatcher: {
         publish: (targets, _count, message, tracker, seqNo) => this.#dispatch(targets, message, tracker, seqNo),
-        waiting: { isEmpty: true, hasUnroutedCapacity: () => false, purge: () => 0 },
+        waiting: {
+          isEmpty: true,
+          hasUnroutedCapacity: () => false,
+          purge: () => 0,
+          outlastsNode: ({ durable }) => durable,
+        },
         wouldWait: () => false,
         reachesNoneNow: () => false,
         delayFor: (headers) => delayOf(headers, time.wallMs()),

@@ -82,13 +82,19 @@ describe('the last deletion of a user', () => {
   test.each([
     ['is recorded when it is added again', [deleteUser, addUser], true, deletion],
     ['survives later changes', [deleteUser, addUser, changePassword], true, deletion],
-    ['is unknown after a merge has added it once more', [deleteUser, addUser, addUser], true, undefined],
+    ['survives a merge that only changes the user', [deleteUser, addUser, addUser], true, deletion],
     ['is not recorded while it is deleted', [deleteUser, deleteUser], false, undefined],
     ['is not recorded if it was never deleted', [addUser, addUser], false, undefined],
   ])('%s', (_, changes, isRecreated, expected) => {
     note(...changes)
     const record = recordOf(addUser)
     expect([record.isRecreated, record.deletion]).toEqual([isRecreated, expected])
+  })
+
+  test('is unknown after a merge has recreated the user without naming its deletion', () => {
+    note(deleteUser, addUser)
+    recent.note(addUser, index + 1, ['merged'], false, { isRecreated: true })
+    expect(recordOf(addUser)).toMatchObject({ isRecreated: true, deletion: undefined })
   })
 })
 
