@@ -83,7 +83,10 @@ export class CauseCheck {
   /** Call it when the workload has ended. */
   checkFaultless(): void {
     const { excusedPercent } = this.rows
-    if (this.#cluster.faults.isFaultless && excusedPercent > 0)
+    const { faults, nodes } = this.#cluster
+    // The operator of `stream` corrupts a disk in any mode of the random faults.
+    const isFaultless = faults.isFaultless && !nodes.values().some(({ hasCorruptData }) => hasCorruptData)
+    if (isFaultless && excusedPercent > 0)
       this.#world.fail(`SIM-CAUSE-4: a row has applied for ${excusedPercent} % of a workload without faults`)
   }
 
