@@ -211,7 +211,7 @@ export class ScriptedNode {
           isEmpty: true,
           hasUnroutedCapacity: () => false,
           purge: () => 0,
-          outlastsNode: ({ durable }) => durable,
+          outlastsNode: (queue) => queue?.durable === true,
         },
         wouldWait: () => false,
         reachesNoneNow: () => false,
