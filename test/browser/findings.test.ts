@@ -34,19 +34,20 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByText('No problems found.').waitFor({ state: 'detached' })
   })
 
-  test('a ram node among three is a warning on the cluster page', async () => {
+  test('a single disc node among three is a warning on the cluster page, and a pair with a witness is none', async () => {
     const { page, console } = tour
-    const changeType = async (type) => {
+    const changeType = async (number, type) => {
       for (const words of [['stop_app'], ['change_cluster_node_type', type], ['start_app']])
-        await console.cluster.node(2).mustCtl(...words)
+        await console.cluster.node(number).mustCtl(...words)
     }
-    await changeType('ram')
+    for (const number of [2, 3]) await changeType(number, 'ram')
     await tour.open(['cluster'])
-    await page.getByText('Only 2 disc nodes').waitFor()
+    await page.getByText('Only 1 disc node').waitFor()
     await tour.inspect('cluster with too few disc nodes')
 
-    await changeType('disc')
-    await page.getByText('Only 2 disc nodes').waitFor({ state: 'detached' })
+    await changeType(2, 'disc')
+    await page.getByText(/Only \d disc node/).waitFor({ state: 'detached' })
+    await changeType(3, 'disc')
   })
 
   test('a node that dies is one incident, and the list marks the queues that lost a replica', async () => {
