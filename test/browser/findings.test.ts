@@ -40,6 +40,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       for (const words of [['stop_app'], ['change_cluster_node_type', type], ['start_app']])
         await console.cluster.node(number).mustCtl(...words)
     }
+    // The browser uses node 3, which answers 503 while its application is stopped.
+    await page.goto('about:blank')
     for (const number of [2, 3]) await changeType(number, 'ram')
     await tour.open(['cluster'])
     await page.getByText('Only 1 disc node').waitFor()
@@ -47,6 +49,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     await changeType(2, 'disc')
     await page.getByText(/Only \d disc node/).waitFor({ state: 'detached' })
+    await page.goto('about:blank')
     await changeType(3, 'disc')
   })
 
