@@ -2,7 +2,7 @@
 
 import type { FieldTable } from '@warren/codec'
 import type { LogIndex, NodeId, Result } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { Initiator, QueueRecord } from '@warren/model'
 import type { MachineOutcome, QueueCounts, Selector } from '@warren/queue'
 import type { MemoryRefusal } from '@warren/resources'
 
@@ -220,6 +220,8 @@ export type QueueError =
 export interface DeleteOptions {
   readonly ifUnused: boolean
   readonly ifEmpty: boolean
+  /** For the history of changes. */
+  readonly initiator?: Initiator | undefined
 }
 
 /**

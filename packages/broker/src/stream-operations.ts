@@ -256,8 +256,8 @@ export interface Streams extends StandbyStore {
   damage(): readonly StreamDamageFacts[]
   /** The streams that this node leads, and that have a message whose time is in the future. */
   futureStreams(): readonly FutureStream[]
-  /** The number of messages in the streams that this node leads. */
-  ledMessageCount(): number
+  /** The number of messages in the streams that this node leads, or in only one of them. */
+  ledMessageCount(only?: QueueUid): number
   /** Whether a stream that takes writes has yet to answer one of this node. O(streams in use). */
   awaitsAnswers(): boolean
 }

@@ -20,7 +20,7 @@
  */
 
 import { fail, type Lineage, type Log, type NodeId, type QueueUid, type Result } from '@warren/kernel'
-import { type Command, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Metadata } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES, FOUNDING_LINEAGE, type Initiator, type Metadata } from '@warren/model'
 import type { Message } from '@warren/raft'
 import { clusterStatus } from './cluster-status.ts'
 import { logHistoryOf } from './consensus/log-history.ts'
@@ -325,11 +325,11 @@ export class MetadataService implements MetadataAccess {
     })
   }
 
-  propose(command: Command, done: ProposeDone): void {
+  propose(command: Command, done: ProposeDone, initiator?: Initiator): void {
     const { timers, proposalFilters = [], isStarting } = this.#options
     const guarded = isStarting?.() === true ? done : this.#partition.pair.guardRevocation(command, done)
     if (this.#isCutOff) timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
-    else proposeThrough(proposalFilters, this.#replica, command, guarded)
+    else proposeThrough(proposalFilters, this.#replica, command, guarded, initiator)
   }
 
   /** See `appendLogMarker`. */

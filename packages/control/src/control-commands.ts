@@ -2,7 +2,8 @@
 
 import type { Log } from '@warren/kernel'
 import { carriedByNode, findBodies } from '@warren/migration'
-import { ACTIONS, Activity, type AppState, answerPeer, type NodeControl } from '@warren/operations'
+import { actorOf, CTL_USER } from '@warren/model'
+import { ACTIONS, Activity, type AppState, actAs, answerPeer, type NodeControl } from '@warren/operations'
 import type { ControlHandler, ControlReply, ControlRequest, DataChannel, Json } from '@warren/rpc'
 import { declaredCommands } from './adapter/action-command.ts'
 import {
@@ -91,7 +92,13 @@ export class ControlCommands implements ControlHandler {
     client = '',
     channel?: DataChannel,
   ): Promise<ControlReply> {
-    const reply = await this.#commands.run(() => this.#execute(request, emitRow, channel))
+    const actor = actorOf({
+      user: CTL_USER,
+      protocol: 'ctl',
+      connection: client,
+      client: withoutPrefix(request).command,
+    })
+    const reply = await this.#commands.run(() => actAs(actor, () => this.#execute(request, emitRow, channel)))
     this.#audited?.({ request: withoutPrefix(request), client, problem: reply.kind === 'ok' ? undefined : reply.text })
     return reply
   }

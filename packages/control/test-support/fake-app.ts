@@ -95,6 +95,8 @@ export class FakeApp implements AppControl {
     return { filters: [], countsAllVhosts: false }
   }
 
+  readonly changes = { report(): void {} }
+
   async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
     const valid = validateCommand(command)
     if (!valid.ok) return valid

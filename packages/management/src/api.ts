@@ -3,8 +3,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { siteVersion } from '@warren/console'
 import type { Log, VhostName } from '@warren/kernel'
-import { domainErrorProblems } from '@warren/model'
-import { type AppControl, type Intent, type NodeControl, nextSlice } from '@warren/operations'
+import { actorOf, domainErrorProblems } from '@warren/model'
+import { type AppControl, actAs, type Intent, type NodeControl, nextSlice } from '@warren/operations'
 import findMyWay from 'find-my-way'
 import { ACCESS_HEADER, accessDigest } from './access/access-digest.ts'
 import { authenticate, hasBearerToken, requireTag, requireVhost, splitCredentials } from './access/caller.ts'
@@ -16,6 +16,7 @@ import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import type { Call } from './endpoint/call.ts'
 import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
 import { intentOf } from './endpoint/intent.ts'
+import { clientAddress } from './http/client-address.ts'
 import { type CorsOptions, corsHeaders, requireOwnSite } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
 import { type Reply, send, withSecurityHeaders } from './http/reply.ts'
@@ -147,7 +148,10 @@ export class Api {
     if (signIn !== undefined) return signIn
     if (whole === SETUP_PATH) {
       const dependencies = { node: this.#node, app: this.#app(), setupLink: this.#options.setupLink?.() }
-      return firstAdministrator({ ...dependencies, sessions: this.#sessions }, request, url.searchParams)
+      const actor = actorOf({ user: '', protocol: 'http', address: clientAddress(request), client: 'setup link' })
+      return actAs(actor, () =>
+        firstAdministrator({ ...dependencies, sessions: this.#sessions }, request, url.searchParams),
+      )
     }
     if (whole === REFERENCE_PATH || whole === DOCUMENT_PATH) {
       const run = () => this.#reference(whole)
@@ -175,7 +179,7 @@ export class Api {
     if (request.headers[CONSOLE_HEADER] === undefined) requireOwnSite(request, this.#options.cors)
     if (declared.needs === 'nobody') return declared.run({ node: this.#node })
     return this.#run(
-      declared,
+      { ...declared, route },
       request,
       url,
       unescapeDots(found.params as Readonly<Record<string, string>>, url.searchParams),
@@ -184,7 +188,7 @@ export class Api {
   }
 
   async #run(
-    endpoint: Pick<Endpoint, 'needs' | 'run' | 'withoutVhost'>,
+    endpoint: Pick<Endpoint, 'needs' | 'run' | 'withoutVhost'> & { readonly route?: string },
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
@@ -244,7 +248,9 @@ export class Api {
       if (isRead) await nextSlice()
       // A missing vhost may have been created while the client was sending the body.
       if (!hasVhost && app.metadata.vhost(vhost) !== undefined) requireVhost(app, caller, vhost)
-      const reply = await endpoint.run(call)
+      const client = `${request.method} ${PREFIX}${endpoint.route}`
+      const actor = () => actorOf({ user: caller.user.name, protocol: 'http', address: caller.peerHost, client })
+      const reply = await (isRead ? endpoint.run(call) : actAs(actor(), async () => endpoint.run(call)))
       if (!isRead || reply.kind !== 'json' || !isObject(reply.value)) return reply
       return { ...reply, value: withColumns(query)(reply.value) }
     }

@@ -71,6 +71,7 @@ import {
   decideStandbyUp,
 } from './apply/site.ts'
 import { decideAddVhost, decideDeleteVhost } from './apply/vhost.ts'
+import { decideRecordChanges } from './changes/record-changes.ts'
 import { followsOldRule } from './formats/old-rules.ts'
 import { decideMergeDefinition, decideSettleDefinitions } from './merge-definition.ts'
 import type { Command } from './schema/command.ts'
@@ -140,6 +141,7 @@ const DECIDERS: Deciders = {
   enableAllFeatureFlags: decideEnableAllFeatureFlags,
   mergeDefinition: (state, command) => decideMergeDefinition(state, command, decide),
   settleDefinitions: decideSettleDefinitions,
+  recordChanges: decideRecordChanges,
   standbyUp: decideStandbyUp,
   setStandbyVhosts: decideSetStandbyVhosts,
   rebalanceStandby: decideRebalanceStandby,

@@ -83,6 +83,7 @@ const ESTIMATES: Estimates = {
   deleteVhost: null,
   deleteUser: null,
   endPasswordOverlap: null,
+  recordChanges: null,
   clearPermissions: null,
   clearTopicPermissions: null,
   clearPolicy: null,

@@ -14,6 +14,7 @@ const GROWING_COMMANDS: ReadonlySet<Command['kind']> = new Set<Command['kind']>(
   'setPolicy',
   'setOperatorPolicy',
   'setParameter',
+  'recordChanges',
 ])
 
 /** Whether the command makes the metadata grow, so that a node with a full disk refuses it. */

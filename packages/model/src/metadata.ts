@@ -26,6 +26,7 @@ import {
 } from '@warren/kernel'
 import { connectionClosedCommand, newQueue } from './apply/queue.ts'
 import { changedDefinitionsOf } from './changed-definitions.ts'
+import { recordEvents } from './changes/record-changes.ts'
 import { decide } from './decide.ts'
 import { type DefinitionGrowth, definitionGrowth } from './definition-growth.ts'
 import { copyDefinitions, type QueueSelection } from './dry-run/definitions-copy.ts'
@@ -73,11 +74,12 @@ import type {
 } from './schema/record.ts'
 import type { SitesRecord } from './schema/sites/site.ts'
 import { Change } from './state/change.ts'
+import type { ChangeHistory } from './state/change-history.ts'
 import { countLimitRefusal } from './state/count-limit.ts'
 import { DONE } from './state/decision.ts'
 import { areSiblings } from './state/groups/node-groups.ts'
 import { partitionRefusal } from './state/partition-rules.ts'
-import { MARKER_PROPOSER, markerSessionOf, parseProposer } from './state/proposer-sessions.ts'
+import { hasProposerEnded, MARKER_PROPOSER, markerSessionOf } from './state/proposer-sessions.ts'
 import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
@@ -124,7 +126,7 @@ export class Metadata {
     state.appliedIndex = index
     state.termStarts = termStartsAfter(state.termStarts, proposal)
     if (proposal.markedNodes !== undefined) this.#recordMarker(proposal.markedNodes, proposal.floor)
-    if (this.#isOutdated(proposal.proposer)) return DUPLICATE
+    if (hasProposerEnded(proposal.proposer, state.members)) return DUPLICATE
     if (!state.proposers.accept(proposal.proposer, proposal.sequence, proposal.floor)) return DUPLICATE
     const decision = decide(state, proposal.command)
     if (!decision.ok) return { outcome: decision, events: NO_EVENTS, duplicate: false }
@@ -135,11 +137,11 @@ export class Metadata {
     const change = new Change(state, index)
     noteDefinition(state, proposal, index)
     if (decision.steps !== undefined) {
-      this.#unfinished = new SlicedCommand(proposal.command, change, decision.steps(change))
+      this.#unfinished = new SlicedCommand(proposal, change, decision.steps(change))
       return { outcome: ok(DONE), events: this.applySlice(sliceQueues), duplicate: false }
     }
     const value = decision.perform(change)
-    return { outcome: ok(value), events: change.events, duplicate: false }
+    return { outcome: ok(value), events: recordEvents(state, this, proposal, change.events), duplicate: false }
   }
 
   /** The highest Raft index that a marker has reported as stored by the running members (MARKER-1, MARKER-4). */
@@ -165,6 +167,7 @@ export class Metadata {
   /** Continues the `unfinished` command, if there is one, and returns the new events. */
   applySlice(sliceQueues: number): readonly MetadataEvent[] {
     const events = this.#unfinished?.applySlice(sliceQueues) ?? NO_EVENTS
+    recordEvents(this.#state, this, this.#unfinished?.proposal, events)
     this.#sliceCount += 1
     if (this.#unfinished?.isFinished === true) this.#unfinished = undefined
     return events
@@ -588,10 +591,7 @@ export class Metadata {
     return this.#state.recent.sharedUpTo
   }
 
-  /** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */
-  #isOutdated(proposer: string): boolean {
-    const parsed = parseProposer(proposer)
-    const member = parsed === undefined ? undefined : this.#state.members.get(parsed.node)
-    return member !== undefined && parsed !== undefined && parsed.incarnation < member.incarnation
+  get changes(): Pick<ChangeHistory, 'all'> {
+    return this.#state.changes
   }
 }

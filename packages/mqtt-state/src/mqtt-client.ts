@@ -2,7 +2,7 @@
 
 import { withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
-import type { QueueRecord } from '@warren/model'
+import type { Command, QueueRecord } from '@warren/model'
 import { type Backpressure, type BrokerContext, interceptIncoming, whenAll } from '@warren/session'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
@@ -465,6 +465,9 @@ export class MqttClient implements MqttSession, ClientContext {
     const queue = this.#queue && metadata.current.queueByUid(this.#queue.uid)
     const changes = queue !== undefined && isChanged ? [changeExpiry(queue, this.expirySeconds) ?? []].flat() : []
     const commands = queue !== undefined && this.expirySeconds === 0 ? sessionQueues(this).map(deletionOf) : changes
-    whenAll(this.#state === 'takenOver' ? [] : commands, (command, ended) => metadata.propose(command, ended), done)
+    const cause = this.expirySeconds === 0 ? 'session_ended' : undefined
+    const propose = (command: Command, ended: () => void): void =>
+      metadata.propose(command, ended, { actor: this.session.actor, cause })
+    whenAll(this.#state === 'takenOver' ? [] : commands, propose, done)
   }
 }

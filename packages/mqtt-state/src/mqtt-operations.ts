@@ -2,7 +2,7 @@
 
 import { MqttContent } from '@warren/codec'
 import { fail, ok, type Result, type VhostName } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
+import { type Initiator, MQTT_RETAINED_QUEUE, type QueueRecord } from '@warren/model'
 import type { SessionError } from '@warren/session'
 import { expirySecondsOf } from './cluster/durable-queues.ts'
 import { mqttClientKey } from './cluster/will-fences.ts'
@@ -143,7 +143,7 @@ export class MqttOperations {
   }
 
   /** Closes the client's connection on any node, and deletes its queues. */
-  deleteSession(vhost: VhostName, clientId: string, done: Done<void>): void {
+  deleteSession(vhost: VhostName, clientId: string, done: Done<void>, initiator?: Initiator): void {
     const { broker } = this.#node
     const failed = (error: SessionError): void => done(fail(error))
     this.#evict(mqttClientKey(vhost, clientId), () =>
@@ -151,7 +151,7 @@ export class MqttOperations {
         const deleteNext = (): void => {
           const queue = this.#queueOf(vhost, clientId, 0) ?? this.#queueOf(vhost, clientId)
           if (queue === undefined) done(ok(undefined))
-          else propose(broker, deletionOf(queue), { again, failed }, deleteNext)
+          else propose(broker, deletionOf(queue), { again, failed, initiator }, deleteNext)
         }
         deleteNext()
       }),

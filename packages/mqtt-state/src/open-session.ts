@@ -2,7 +2,7 @@
 
 import { plainToTable } from '@warren/codec'
 import { fail } from '@warren/kernel'
-import type { BindingRecord, Command, QueueRecord } from '@warren/model'
+import type { BindingRecord, ChangeCause, Command, QueueRecord } from '@warren/model'
 import type { Grant, SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
@@ -114,8 +114,8 @@ export function openSession(
       if (!isDone) again()
       else if (client.isOpen) step()
     }
-    const change = (command: Command): void =>
-      propose(broker, command, { again, failed }, (isChanged) => {
+    const change = (command: Command, cause?: ChangeCause): void =>
+      propose(broker, command, { again, failed, initiator: { actor: client.session.actor, cause } }, (isChanged) => {
         if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.current.queue(space.vhost, name)
         proceed(isChanged)
       })
@@ -144,7 +144,7 @@ export function openSession(
       const isDeferred = client.defersQueue && queues.length === 0 && mode !== 'create'
       wasAbsent ||= queues.length === 0 && !isDeferred
       if (refusal !== undefined) failed(refusal)
-      else if (mode === 'discard' && old !== undefined) change(deletionOf(old))
+      else if (mode === 'discard' && old !== undefined) change(deletionOf(old), 'clean_start')
       else if (queue === undefined && (expirySeconds === 0 || !client.mayStoreSession)) done(undefined)
       else if (isDeferred && !isCurrent) catchUp()
       else if (isDeferred) done(undefined)

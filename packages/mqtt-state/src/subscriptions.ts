@@ -415,13 +415,16 @@ export class MqttSubscriptions {
 
   /** Proposes the commands of `next` until it has none, and then waits until every node has applied them. */
   #change(done: Done, next: () => Command | undefined): void {
-    const { broker } = this.#client
+    const { broker, session } = this.#client
+    const initiator = { actor: session.actor }
     const isWanted = (): boolean => this.#client.isOpen
     retry(broker, { subject: 'MQTT subscription', isWanted, failed: done }, (again) => {
       const step = (isVisible: boolean): void => {
         const command = next()
         if (command !== undefined)
-          propose(broker, command, { again, failed: done }, (isChanged) => (isChanged ? step(true) : again()))
+          propose(broker, command, { again, failed: done, initiator }, (isChanged) =>
+            isChanged ? step(true) : again(),
+          )
         else if (isVisible) done(undefined)
         else broker.metadata.whenVisible((error) => (error === undefined ? done(undefined) : again()))
       }

@@ -313,6 +313,7 @@ export class OperatorCluster {
       isStandby: false,
       hasStandbyVoters: false,
       propose: (command: Command) => this.#propose(command),
+      changes: { report() {} },
       proposalRules: () => ({ filters: [], countsAllVhosts: false }),
       askPeer: (peer: string, query: object) => this.#ask(peer, query),
       barrier: async () => ok(undefined),

@@ -35,11 +35,13 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
+import type { ChangeEntry } from '@warren/model'
 import { ConnectionLimiter, LimitTable, NodeMemory, PublishMeters } from '@warren/resources'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { StreamConsumers, StreamDirectory, StreamGroups, type StreamOptions } from '@warren/streams'
 import { CommitServer, Committer, NodeTransactions } from '@warren/transactions'
 import { LRUCache } from 'lru-cache'
+import { ChangeReporter } from './events/change-reporter.ts'
 import { EventExchange } from './events/event-exchange.ts'
 import { Firehose } from './events/firehose.ts'
 import { Alarms } from './node/alarms.ts'
@@ -94,6 +96,8 @@ export interface BrokerOptions {
   /** The same for the HTTP API. */
   readonly apiBackends?: readonly BackendStep[] | undefined
   readonly noteLogin?: NoteLogin | undefined
+  /** Receives the changes that this node reports: see `ChangeReporter`. */
+  readonly noteChange?: ((entry: ChangeEntry) => void) | undefined
   /** Receives the spans of traced queues. */
   readonly spans?: SpanSink | undefined
   /** Without it, compressed sub-batches of streams are reported as unreadable. */
@@ -282,16 +286,23 @@ function sharedRoutes(
   return cache
 }
 
-/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
+/** The parts that report what happens in the broker: the firehose tracer, the event exchange, changes and logins. */
 function notifiers(
   options: BrokerOptions,
   directory: QueueDirectory,
-): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
+): Pick<BrokerContext, 'firehose' | 'events' | 'changes' | 'noteLogin'> {
   const dependencies = { ...options, directory, log: options.log.scope('channel') }
   const events = new EventExchange({ ...dependencies, usesAnnotations: options.config.annotatesEvents === true })
   return {
     firehose: new Firehose(dependencies),
     events,
+    changes: new ChangeReporter({
+      ...dependencies,
+      reported: (entry) => {
+        options.noteChange?.(entry)
+        events.changeReported(entry)
+      },
+    }),
     noteLogin: (fact) => {
       options.noteLogin?.(fact)
       events.login(fact)

@@ -29,7 +29,7 @@ import {
   type VhostName,
   type WorkSource,
 } from '@warren/kernel'
-import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+import type { Json, MetadataEvent, Proposal, QueueRecord, UserRecord } from '@warren/model'
 import { limitUsage, type NodeMemory, type OwnerUsage, type VhostUse, vhostUse } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { StreamGroups } from '@warren/streams'
@@ -50,6 +50,7 @@ import { isLinkProbe } from './node/link-probes.ts'
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
 import { applyPermissionChanges } from './permission-changes.ts'
+import { releaseOwner } from './release-owner.ts'
 import { RouteSweeper } from './route-sweeper.ts'
 import type { LateChannelDelivery, OpenChannel } from './session-channel.ts'
 import { answerSubscriptions } from './subscription-answers.ts'
@@ -60,7 +61,6 @@ import type { ClientTransport, Transport } from './transport/transport.ts'
 
 /** How long `stop` waits for clients to close their connections. */
 const STOP_WAIT_MS = 5_000
-const OWNER_RETRY_MS = 5_000
 
 /** A wire protocol that a listener can serve. */
 export interface Protocol extends ProtocolNames {
@@ -83,6 +83,7 @@ export class Broker {
   readonly counters: BrokerCounters
   readonly refusals: RefusalRecorder
   readonly refusalHistory: RefusalHistory
+  readonly changes: BrokerContext['changes']
   readonly turn: Turn
   readonly memory: NodeMemory
   readonly directory: QueueDirectory
@@ -117,8 +118,8 @@ export class Broker {
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, nodeId } = options
-    const { context, memory, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done) =>
-      this.#releaseOwner(ownerId, done),
+    const { context, memory, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done, actor) =>
+      releaseOwner(this.#context, { ownerId, actor, isStopped: () => this.isStopped }, done),
     )
     this.#context = context
     this.#messageLog = messageLog
@@ -145,6 +146,7 @@ export class Broker {
     })
     this.refusals.watch((event) => this.#refusalLog.add(event))
     this.#forgetDeletedVhosts()
+    this.changes = context.changes
     this.turn = context.turn
     this.memory = memory
     this.directory = context.directory
@@ -159,7 +161,9 @@ export class Broker {
     const absence = new OwnAbsence(context, this.#connections)
     const beforeQueues = [
       metadata.onEvents((events) => absence.onEvents(events)),
+      metadata.onEvents((events, _index, proposal) => this.changes.countRemovedMessages(events, proposal)),
       metadata.onRestored(() => absence.onRestored()),
+      () => this.changes.stop(),
     ]
     this.directory.open()
     this.#extensions = options.extensions.map((Extension) => new Extension(context))
@@ -177,8 +181,8 @@ export class Broker {
       absence.closeSelected(this.#extensions)
       applyPermissionChanges(this.#connections)
     })
-    const stopEvents = metadata.onEvents((events) => {
-      for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
+    const stopEvents = metadata.onEvents((events, _index, proposal) => {
+      for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent, proposal) // Within bounds.
       absence.closeSelected(this.#extensions)
       applyPermissionChanges(this.#connections, events)
     })
@@ -542,9 +546,9 @@ export class Broker {
     this.#finishStopIfClosed()
   }
 
-  #onEvent(event: MetadataEvent): void {
+  #onEvent(event: MetadataEvent, proposal: Proposal | undefined): void {
     if (this.#state === 'stopped') return
-    this.#context.events.metadataChanged(event)
+    this.#context.events.metadataChanged(event, proposal)
     if (event.kind === 'queueDeclared') {
       if (countsChurn(this.#context.metadata.current, event.queue, this.#context)) this.counters.queuesCreated += 1
     } else if (event.kind === 'queueDeleted') {
@@ -572,22 +576,5 @@ export class Broker {
   #forgetDeletedVhosts(): void {
     const { current: metadata } = this.#context.metadata
     this.refusalHistory.forgetVhosts((name) => metadata.vhost(name as VhostName) !== undefined) // Only looked up.
-  }
-
-  /** Deletes the connection's exclusive queues, with several commands if they are many. */
-  #releaseOwner(ownerId: string, done: () => void): void {
-    const { metadata } = this.#context
-    const command = metadata.current.connectionClosedCommand(ownerId)
-    metadata.propose(command, (outcome) => {
-      const hasMore = outcome.ok && command.queues !== undefined
-      if (hasMore && this.#state !== 'stopped') {
-        this.#releaseOwner(ownerId, done)
-        return
-      }
-
-      done()
-      if (outcome.ok || this.#state === 'stopped') return
-      this.#timers.after(OWNER_RETRY_MS, () => this.#releaseOwner(ownerId, () => {}))
-    })
   }
 }

@@ -277,6 +277,10 @@ export class OpenConnection implements SessionHost {
     this.#transport.destroy(cause, detail)
   }
 
+  get peerHost(): string {
+    return this.#transport.facts.peerHost
+  }
+
   /** The same object is returned until the user or the vhost changes. */
   get identity(): RefusedClient {
     const user = this.login.principal?.name ?? ''

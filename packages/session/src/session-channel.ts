@@ -147,27 +147,34 @@ export class OpenChannel {
   }
 
   declareQueue(spec: QueueSpec, done: (declared: DeclaredQueue) => void): void {
-    this.#scope.request(() => declareQueue(this.#scope, spec, done))
+    const asked = spec.passive === true ? undefined : ({ action: 'create', kind: 'queue', name: spec.queue } as const)
+    this.#scope.requestChange(asked, (end) => declareQueue(this.#scope, spec, end), done)
   }
 
   deleteQueue(deletion: QueueDeletion, done: (messageCount: number) => void): void {
-    this.#scope.request(() => deleteQueue(this.#scope, deletion, done))
+    const asked = { action: 'delete', kind: 'queue', name: deletion.queue } as const
+    this.#scope.requestChange(asked, (end) => deleteQueue(this.#scope, deletion, end), done)
   }
 
   purgeQueue(queue: string, done: (messageCount: number) => void): void {
-    this.#scope.request(() => purgeQueue(this.#scope, queue, done))
+    const asked = { action: 'purge', kind: 'queue', name: queue } as const
+    this.#scope.requestChange(asked, (end) => purgeQueue(this.#scope, queue, end), done)
   }
 
   declareExchange(spec: ExchangeSpec, done: () => void): void {
-    this.#scope.request(() => declareExchange(this.#scope, spec, done))
+    const asked = spec.passive ? undefined : ({ action: 'create', kind: 'exchange', name: spec.exchange } as const)
+    this.#scope.requestChange<void>(asked, (end) => declareExchange(this.#scope, spec, end), done)
   }
 
   deleteExchange(deletion: ExchangeDeletion, done: () => void): void {
-    this.#scope.request(() => deleteExchange(this.#scope, deletion, done))
+    const asked = { action: 'delete', kind: 'exchange', name: deletion.exchange } as const
+    this.#scope.requestChange<void>(asked, (end) => deleteExchange(this.#scope, deletion, end), done)
   }
 
   changeBinding(change: 'bind' | 'unbind', spec: BindingSpec, done: () => void): void {
-    this.#scope.request(() => changeBinding(this.#scope, change, spec, done))
+    const action = change === 'bind' ? 'create' : 'delete'
+    const asked = { action, kind: 'binding', name: spec.destination.name, related: spec.source } as const
+    this.#scope.requestChange<void>(asked, (end) => changeBinding(this.#scope, change, spec, end), done)
   }
 
   /** From this node's metadata, without a read barrier. It is no request. */

@@ -26,7 +26,7 @@ import {
   WORK,
   type WorkSource,
 } from '@warren/kernel'
-import { FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
+import { type Actor, actorOf, FORWARDER_PROPERTY, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate, Lease, LimitSlot, MemoryRefusal } from '@warren/resources'
 import type { ConnectionSink } from './connection-sink.ts'
 import type { BrokerContext } from './node/broker-context.ts'
@@ -91,6 +91,7 @@ export interface SessionHost {
   readonly mayExceedNodeChannelLimit: boolean
   readonly countsTowardsLimits: boolean
   readonly identity: RefusedClient
+  readonly peerHost: string
   readonly lastNackCause: Cause
   record: ChannelHost['record']
   /** Holds the input until `start` calls back, then runs `action`, unless the connection has closed. */
@@ -122,6 +123,7 @@ export class OpenSession implements ChannelHost {
   readonly channels = new Set<OpenChannel>()
   isClosed = false
   isLost = false
+  #actor: Actor | undefined = undefined
   /** The client has closed, and alarms no longer block its remaining input (FINISH-3). */
   isExemptFromAlarms = false
   readonly #broker: BrokerContext
@@ -396,6 +398,14 @@ export class OpenSession implements ChannelHost {
     return this.#host.lastNackCause
   }
 
+  get actor(): Actor {
+    if (this.#actor === undefined) {
+      const { protocol, connection, name: client } = this.identity
+      this.#actor = actorOf({ user: this.user, protocol, address: this.#host.peerHost, connection, client })
+    }
+    return this.#actor
+  }
+
   get identity(): RefusedClient {
     return this.#host.identity
   }
@@ -420,7 +430,7 @@ export class OpenSession implements ChannelHost {
       OpenChannel.abortAll([...this.channels], () => {
         if (done !== undefined) this.usedLanes.whenDelivered(this.#broker.directory, ended)
       })
-    const deleteQueues = (ended: () => void): void => this.#broker.releaseOwner(this.ownerId, ended)
+    const deleteQueues = (ended: () => void): void => this.#broker.releaseOwner(this.ownerId, ended, this.actor)
     const steps = this.#ownsQueues ? [abortChannels, deleteQueues] : [abortChannels]
     this.#ownsQueues = false
     whenAll(steps, (step, ended) => step(ended), done ?? (() => {}))

@@ -249,6 +249,7 @@ export class ScriptedNode {
       counters: new BrokerCounters(),
       exchangeCounts: new ExchangeCounts(metadata),
       writer: new ByteWriter(),
+      changes: { report() {} },
       nextSerial: () => ++serial,
       routesOf: (vhost, user) => new RouteCache(this.context, vhost, user),
       releaseOwner: (connection: string, done) =>

@@ -91,10 +91,10 @@ export class SteppedConsensus {
     Object.defineProperty(service, 'servesAlone', { value: false, writable: true })
     const member = { id, service, propose: real.propose.bind(real), gate }
     const [barrier, confirmAbsence] = [real.barrier.bind(real), real.confirmAbsence.bind(real)]
-    service.propose = (command, done) => {
+    service.propose = (command, done, initiator) => {
       const refuse = () => done(fail({ kind: 'unavailable', text: 'no majority' }))
       const isAnnouncement = command.kind === 'nodeUp'
-      const run = this.isUnavailable && !isAnnouncement ? refuse : () => member.propose(command, done)
+      const run = this.isUnavailable && !isAnnouncement ? refuse : () => member.propose(command, done, initiator)
       const waiting = isAnnouncement ? this.#announcements.get(id) : undefined
       ;(waiting ?? this.#requests).push({ member, run })
     }

@@ -146,9 +146,10 @@ export class StreamDirectory implements StreamPlugin {
     return this.#handles.values().some((handle) => handle.awaitsAnswers)
   }
 
-  ledMessageCount(): number {
+  ledMessageCount(only?: QueueUid): number {
     let count = 0
-    for (const { replica } of this.#hosted.values()) {
+    const hosted = only === undefined ? this.#hosted.values() : [this.#hosted.get(only) ?? []].flat()
+    for (const { replica } of hosted) {
       const { record, log } = replica
       if (record?.leader !== this.#node.nodeId || log === undefined) continue
       count += countOffsets(log.firstOffset, log.endOffset, gapsOf(log.tracking))

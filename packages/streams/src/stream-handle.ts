@@ -223,12 +223,16 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   /** As in RabbitMQ, the conditions are ignored, and the count is 0. */
-  delete(_options: DeleteOptions, done: StreamDone<number>): void {
+  delete({ initiator }: DeleteOptions, done: StreamDone<number>): void {
     const { vhost, name, uid } = this.record
-    this.#node.metadata.propose({ kind: 'deleteQueue', vhost, name, uid, force: false }, (outcome) => {
-      const result = deletionResult(outcome, this.#isDeleted)
-      done(result.ok ? ok(0) : result)
-    })
+    this.#node.metadata.propose(
+      { kind: 'deleteQueue', vhost, name, uid, force: false },
+      (outcome) => {
+        const result = deletionResult(outcome, this.#isDeleted)
+        done(result.ok ? ok(0) : result)
+      },
+      initiator,
+    )
   }
 
   /** The consumers on all reachable nodes. */

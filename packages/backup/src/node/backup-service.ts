@@ -3,7 +3,7 @@
 import type { QueueDirectory } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, type QueueUid, type Timer, type Timers, WorkSource } from '@warren/kernel'
-import { MQTT_RETAINED_QUEUE } from '@warren/model'
+import { type Actor, MQTT_RETAINED_QUEUE } from '@warren/model'
 import type { RetainedLeader } from '@warren/mqtt-state'
 import { StreamDirectory } from '@warren/streams'
 import type { CommitServer, NodeTransactions } from '@warren/transactions'
@@ -43,6 +43,8 @@ interface BackupDependencies {
   readonly nodeId: NodeId
   readonly incarnation: number
   readonly metadata: MetadataAccess
+  /** The operator whose restore is running, for the history of changes. */
+  readonly currentActor?: () => Actor | undefined
   readonly broker: {
     readonly directory: QueueDirectory
     readonly commits: Pick<CommitServer, 'pendingParts'>

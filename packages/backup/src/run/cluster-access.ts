@@ -70,9 +70,9 @@ export class ClusterAccess {
   /** `command` is built for each attempt. */
   propose(subject: string, command: () => Command): Promise<void> {
     return this.persist(async () => {
-      const { metadata } = this.service.dependencies
+      const { metadata, currentActor } = this.service.dependencies
       const outcome = await new Promise<Parameters<Parameters<typeof metadata.propose>[1]>[0]>((resolve) =>
-        metadata.propose(command(), resolve),
+        metadata.propose(command(), resolve, { actor: currentActor?.() }),
       )
       if (outcome.ok) return undefined
       const { error } = outcome

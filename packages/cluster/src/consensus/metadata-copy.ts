@@ -85,8 +85,8 @@ export class MetadataCopy {
   }
 
   onEvents(listener: EventsListener, onNoEvents?: () => void): Unsubscribe {
-    return subscribe(this.#eventListeners, (events, index) =>
-      events.length > 0 ? listener(events, index) : onNoEvents?.(),
+    return subscribe(this.#eventListeners, (events, index, proposal) =>
+      events.length > 0 ? listener(events, index, proposal) : onNoEvents?.(),
     )
   }
 
@@ -115,7 +115,7 @@ export class MetadataCopy {
     if (made === undefined) return undefined
 
     this.#begun = this.#metadata.unfinished && made
-    for (const listener of this.#eventListeners) listener(made.applied.events, entry.index)
+    for (const listener of this.#eventListeners) listener(made.applied.events, entry.index, made.proposal)
     this.#becomeWhole()
     return made
   }

@@ -24,10 +24,13 @@ import {
   type Command,
   disabledFlagOf,
   encodeProposal,
+  type Initiator,
   isStandbyOf,
   type Metadata,
   type MetadataEvent,
   needsDiskSpace,
+  needsOrigin,
+  type Origin,
   proposerName,
   type StartLineage,
   validateCommand,
@@ -193,7 +196,7 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
-  propose(given: Command, done: ProposeDone, countMax?: number): void {
+  propose(given: Command, done: ProposeDone, countMax?: number, initiator?: Initiator): void {
     const { clock, settings } = this.#options
     if (this.#isStopped) {
       this.#failSoon(done, STOPPING_TEXT)
@@ -226,6 +229,7 @@ export class MetadataReplica {
       return
     }
     pending.countMax = countMax
+    if (needsOrigin(command)) pending.origin = this.#originOf(initiator)
     this.visibility.proposed(command)
     this.#flushSoon()
   }
@@ -240,6 +244,7 @@ export class MetadataReplica {
     if (this.#isStopped || this.appliedIndex < this.node.configurationIndex) return false
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, done, true)
     if (pending === undefined) return false
+    pending.origin = this.#originOf()
     const appended = this.node.proposeConfiguration(change, encodeProposal(this.#book.proposalOf(pending)))
     if (appended.ok) pending.sentInTerm = appended.value.term
     else this.#book.forget(pending)
@@ -267,6 +272,7 @@ export class MetadataReplica {
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
     assert(pending !== undefined, 'a configuration change is always accepted')
+    pending.origin = this.#originOf()
     const termStart = forcedTermStart(this.node, lastKept, this.#options.random)
     const context = encodeProposal({ ...this.#book.proposalOf(pending), termStart })
     pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term
@@ -345,6 +351,11 @@ export class MetadataReplica {
     this.#book.failAll(STOPPING_TEXT)
     this.#barrier.failAll()
     this.visibility.stop(STOPPING_TEXT)
+  }
+
+  #originOf(initiator?: Initiator): Origin {
+    const atMs = Math.floor(this.#options.clock.wallMs())
+    return { atMs, actor: initiator?.actor, cause: initiator?.cause, messages: initiator?.messages }
   }
 
   #isInEveryMajority(): boolean {

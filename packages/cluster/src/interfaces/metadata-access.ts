@@ -4,11 +4,13 @@ import type {
   Command,
   CommandOk,
   DomainError,
+  Initiator,
   MemberRecord,
   MemberRole,
   Metadata,
   MetadataEvent,
   NodeTag,
+  Proposal,
 } from '@warren/model'
 import type { MemberHealth, OwnDisk } from './health.ts'
 import type { Unsubscribe } from './subscription.ts'
@@ -104,7 +106,7 @@ export interface ClusterStatus {
  * Receives the events of the command at Raft index `index`. There is at least one, and thousands when a node with many
  * mirrors starts or stops. Loop by index: an iterator allocates for each event until V8 has optimised the loop.
  */
-export type EventsListener = (events: readonly MetadataEvent[], index: number) => void
+export type EventsListener = (events: readonly MetadataEvent[], index: number, proposal?: Proposal) => void
 
 export interface MetadataAccess {
   /** The local replica. Do not cache it, because a snapshot replaces the object. */
@@ -113,9 +115,9 @@ export interface MetadataAccess {
   readonly leaderId: NodeId | undefined
   /**
    * Calls `done` once, never inside this call. After a success, the change is visible in the local replica and on every
-   * other node that serves clients.
+   * other node that serves clients. The history of changes records the `initiator`.
    */
-  propose(command: Command, done: (outcome: ProposeOutcome) => void): void
+  propose(command: Command, done: (outcome: ProposeOutcome) => void, initiator?: Initiator): void
   /** Succeeds once the local replica has everything that was committed before the call. */
   barrier(done: (error?: Unavailable) => void): void
   /**

@@ -6,6 +6,7 @@ import { LimitsPage } from './pages/access/limits/limits.tsx'
 import { PermissionsPage } from './pages/access/permissions/permissions-page.tsx'
 import { UserPage, UsersPage } from './pages/access/users-page.tsx'
 import { VhostPage, VhostsPage } from './pages/access/vhosts-page.tsx'
+import { ChangesPage } from './pages/changes/changes-page.tsx'
 import { ApplicationsPage } from './pages/clients/applications-page.tsx'
 import { ChannelPage, ChannelsPage } from './pages/clients/channels-page.tsx'
 import { ConnectionPage, ConnectionsPage } from './pages/clients/connections-page.tsx'
@@ -80,6 +81,7 @@ export const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   exchanges: { 0: page('Exchanges', ExchangesPage), 2: pageInVhost(ExchangePage) },
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
+  changes: { 0: page('History of changes', ChangesPage) },
   refusals: { 0: page('Nacks, drops and disconnects', RefusalsPage) },
   channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
   mqtt: { 0: page('MQTT sessions', MqttSessionsPage), 2: pageInVhost(MqttSessionPage) },

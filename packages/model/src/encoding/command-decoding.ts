@@ -21,6 +21,7 @@ import type {
   NodeUp,
   SetPolicy,
 } from '../schema/command.ts'
+import { readChange } from './change-encoding.ts'
 import {
   readApart,
   readBinding,
@@ -79,6 +80,10 @@ const READERS: Readers = {
     const { name, passwordHash, keepOldUntilMs } = embedded<'ChangePassword'>(command.changePassword)
     const overlap = keepOldUntilMs == null ? {} : { keepOldUntilMs: wireInteger(keepOldUntilMs) }
     return { kind: 'changePassword', name: name as UserName, passwordHash, ...overlap }
+  },
+  recordChanges(command) {
+    const { entries } = embedded<'RecordChanges'>(command.recordChanges)
+    return { kind: 'recordChanges', entries: entries.map((entry) => readChange(embedded<'ChangeEntry'>(entry))) }
   },
   endPasswordOverlap(command) {
     const { name } = embedded<'EndPasswordOverlap'>(command.endPasswordOverlap)

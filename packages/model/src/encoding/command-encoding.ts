@@ -1,5 +1,7 @@
 /** Encodes commands as protobuf messages. The cases of the oneof are named after the kinds of `Command`. */
+
 import type { AddMember, Command, DeclareQueue, NodeUp } from '../schema/command.ts'
+import { writeChange } from './change-encoding.ts'
 import { writeBinding, writeFormer, writeUser, writeVhost } from './record-encoding.ts'
 import { writeStandbyVhosts } from './site-encoding.ts'
 import { tableToBytes, type Written } from './wire.ts'
@@ -33,6 +35,7 @@ const WRITERS: Writers = {
   clearPermissions: (command) => ({ clearPermissions: command }),
   setTopicPermissions: (command) => ({ setTopicPermissions: command }),
   clearTopicPermissions: (command) => ({ clearTopicPermissions: command }),
+  recordChanges: ({ entries }) => ({ recordChanges: { entries: entries.map((entry) => writeChange(entry)) } }),
   setClusterName: (command) => ({ setClusterName: command }),
   addMember: (command) => ({ addMember: writeAddMember(command) }),
   removeMember: (command) => ({ removeMember: command }),

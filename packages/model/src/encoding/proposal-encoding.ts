@@ -1,8 +1,10 @@
 /** The encoding of proposals, in the Raft log and on the way to the Raft leader. */
+
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { Proposal, TermStart } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, isReadableWith } from '../upgrades/flag-table.ts'
+import { readOrigin, writeOrigin } from './change-encoding.ts'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
 import { embedded, type Read, UnknownCommandError, type Written, wireInteger, wireReader } from './wire.ts'
@@ -26,6 +28,7 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
     countMax,
     termStart,
     markedNodes,
+    origin: proposal.origin === undefined ? null : writeOrigin(proposal.origin),
   }).finish()
 }
 
@@ -49,6 +52,7 @@ export function decodeProposal(
       ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
       ...(message.termStart != null && { termStart: readTermStart(embedded<'TermStart'>(message.termStart)) }),
       ...(message.markedNodes.length > 0 && { markedNodes: message.markedNodes as NodeId[] }),
+      ...(message.origin != null && { origin: readOrigin(embedded<'Origin'>(message.origin)) }),
     })
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.

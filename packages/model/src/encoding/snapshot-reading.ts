@@ -2,6 +2,7 @@
  * Restores the state from a snapshot, in steps of a few milliseconds. It first locates the records, then decodes them
  * in batches, in dependency order.
  */
+
 import { fail, ok, type PolicyName, type Result, type VhostName } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import {
@@ -20,6 +21,7 @@ import { PolicyTable } from '../policies/policy-table.ts'
 import { VhostTopology } from '../routing/topology.ts'
 import type { PolicyDefinition } from '../schema/record.ts'
 import { MetadataState, parameterKey, permissionKey, topicPermissionKey } from '../state/state.ts'
+import { readChange } from './change-encoding.ts'
 import { readCommand } from './command-decoding.ts'
 import { type EncodingError, readTermStart } from './proposal-encoding.ts'
 import * as records from './record-encoding.ts'
@@ -53,6 +55,7 @@ const BULK_FIELDS = new Map<number, (state: MetadataState, reader: WireReader) =
   [11, enterPermission],
   [12, enterTopicPermission],
   [17, enterRecent],
+  [22, enterChange],
 ])
 
 export function beginRestore(bytes: Uint8Array): RestoreSteps {
@@ -249,4 +252,9 @@ function topologyOf(state: MetadataState, record: { readonly vhost: VhostName })
   const topology = state.vhosts.get(record.vhost)
   if (topology === undefined) throw new MalformedError('a record names an unknown vhost')
   return topology
+}
+
+function enterChange(state: MetadataState, reader: WireReader): void {
+  const message = warren.metadata.ChangeEntry.decode(reader, reader.uint32())
+  state.changes.add(readChange(message), wireInteger(message.index))
 }

@@ -12,6 +12,7 @@ import { INITIAL_SITES } from '../schema/sites/site.ts'
 import type { ProposerSession } from '../state/proposer-sessions.ts'
 import type { RecentDefinition } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
+import { writeChange } from './change-encoding.ts'
 import { writeCommand } from './command-encoding.ts'
 import { writeTermStart } from './proposal-encoding.ts'
 import * as records from './record-encoding.ts'
@@ -105,6 +106,7 @@ function* collectParts(state: MetadataState): Generator<undefined, ((() => Part)
     ...inParts([...state.permissions.values()], (part) => ({ permissions: [...part] })),
     ...inParts([...state.topicPermissions.values()], (part) => ({ topicPermissions: [...part] })),
     ...inParts([...state.recent.values()], (part) => ({ recent: part.map(writeRecentWithDeletion) })),
+    ...inParts(state.changes.all(), (part) => ({ changes: part.map(({ entry, index }) => writeChange(entry, index)) })),
   ]
 }
 

@@ -18,6 +18,7 @@ import type {
   VhostName,
 } from '@warren/kernel'
 import type { AccessCommand } from './access-command.ts'
+import type { Origin, RecordChanges } from './change-entry.ts'
 import type {
   BindingRecord,
   Demotion,
@@ -412,6 +413,7 @@ export type Command =
   | EnableAllFeatureFlags
   | MergeDefinition
   | SettleDefinitions
+  | RecordChanges
   | SiteCommand
 
 /** `changed` is false if the state was already as requested, as after a redeclare. */
@@ -434,6 +436,8 @@ export interface Proposal {
   readonly termStart?: TermStart | undefined
   /** Set in a marker: the members that have stored the Raft index `floor` (MARKER-1). */
   readonly markedNodes?: readonly NodeId[] | undefined
+  /** For the history of changes. No decision may depend on it. */
+  readonly origin?: Origin | undefined
 }
 
 /** Identifies a Raft term. Its number does not, because nodes that were restored from a copy use it again. */

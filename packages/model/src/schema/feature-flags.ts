@@ -22,5 +22,5 @@ export function stableFlag(name: string, description: string, commands: FeatureF
 export const WARREN_0_8 = stableFlag(
   'warren_0.8.0',
   'The changes of Warren 0.8.0 that every node must support; changelog.md lists them',
-  ['endPasswordOverlap'],
+  ['endPasswordOverlap', 'recordChanges'],
 )

@@ -87,6 +87,8 @@ const RULES: { readonly [Kind in Command['kind']]: Rule<Kind> } = {
   yieldReplica: 'transient',
   shrinkSyncSet: 'transient',
   transferLeader: 'transient',
+  // The losing side reports its history again (server/src/lifecycle/history/lost-changes.ts).
+  recordChanges: 'transient',
   settleDefinitions: 'transient',
   changeBindings: 'transient', // Each binding is remembered under its own key.
   mergeDefinition: 'transient', // The command inside is remembered under its own key.

@@ -39,6 +39,13 @@ export function parseProposer(proposer: string): { node: NodeId; incarnation: nu
   return { node: proposer.slice(0, at) as NodeId, incarnation } // Only compared with ids of members.
 }
 
+/** True for a proposer whose incarnation has ended. Its session is gone, and no caller waits for the outcome. */
+export function hasProposerEnded(proposer: string, members: ReadonlyMap<NodeId, { incarnation: number }>): boolean {
+  const parsed = parseProposer(proposer)
+  const member = parsed === undefined ? undefined : members.get(parsed.node)
+  return member !== undefined && parsed !== undefined && parsed.incarnation < member.incarnation
+}
+
 export class ProposerSessions {
   readonly #sessions = new Map<string, ProposerSession>()
 

@@ -38,6 +38,7 @@ import type {
   UserRecord,
 } from '../schema/record.ts'
 import { INITIAL_SITES } from '../schema/sites/site.ts'
+import { ChangeHistory } from './change-history.ts'
 import { ProposerSessions } from './proposer-sessions.ts'
 import { RecentDefinitions } from './recent-definitions.ts'
 
@@ -98,6 +99,7 @@ export class MetadataState {
   readonly shared = new SharedPlacements()
   readonly proposers = new ProposerSessions()
   readonly recent = new RecentDefinitions()
+  readonly changes = new ChangeHistory()
   readonly routingCounter: RoutingCounter = { value: 0 }
 
   /** The current lineage. */

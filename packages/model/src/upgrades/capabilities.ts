@@ -58,6 +58,7 @@ const CAPABILITIES = {
     without: 'A merge records what the losing side has revoked only if it changes the user on the winning side.',
   },
   ownFailoverTimeout: { flag: WARREN_0_8, without: 'Failover and leases follow net_ticktime.' },
+  changeHistory: { flag: WARREN_0_8, without: 'Changes reach the audit log and the event exchange, but no history.' },
   passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
   shovelBacklogs: {
     flag: WARREN_0_8,

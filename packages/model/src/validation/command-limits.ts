@@ -63,6 +63,7 @@ const LIMITS: Limits = {
   deleteVhost: null,
   deleteUser: null,
   endPasswordOverlap: null,
+  recordChanges: null,
   clearPermissions: null,
   clearTopicPermissions: null,
   clearPolicy: null,

@@ -73,7 +73,8 @@ export class SharedGroups {
       const queue = isLed && !hasMember ? directory.get(record) : undefined
       const isEmpty = queue?.kind === 'local' && queue.numbers().consumers === 0
       this.#groups.set(uid, isEmpty && seconds < GRACE_SECONDS ? seconds + 1 : 0)
-      if (isEmpty && seconds === GRACE_SECONDS) queue.delete({ ifUnused: true, ifEmpty: false }, () => {})
+      if (isEmpty && seconds === GRACE_SECONDS)
+        queue.delete({ ifUnused: true, ifEmpty: false, initiator: { cause: 'no_subscribers' } }, () => {})
     }
   }
 

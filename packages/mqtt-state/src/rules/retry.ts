@@ -2,7 +2,7 @@
 
 import type { ProposeOutcome } from '@warren/cluster'
 import type { QueueUid } from '@warren/kernel'
-import { awaitsReturn, type Command } from '@warren/model'
+import { awaitsReturn, type Command, type Initiator } from '@warren/model'
 import type { BrokerContext, SessionError } from '@warren/session'
 
 /** Several times as long as failure detection and the promotion of a replica take. */
@@ -55,16 +55,23 @@ export function awaitsNode(
   return !servesAlone && awaitsReturn(metadata, metadata.queueByUid(uid))
 }
 
+interface ProposalAttempt {
+  readonly again: () => void
+  readonly failed: (error: SessionError) => void
+  readonly initiator?: Initiator | undefined
+}
+
 /** One attempt at a metadata change. It ends with `done`, `again` or `failed`. */
 export function propose(
   { metadata }: Pick<BrokerContext, 'metadata'>,
   command: Command,
-  { again, failed }: { readonly again: () => void; readonly failed: (error: SessionError) => void },
+  { again, failed, initiator }: ProposalAttempt,
   done: (isChanged: boolean) => void,
 ): void {
-  metadata.propose(command, (outcome: ProposeOutcome) => {
+  const proposed = (outcome: ProposeOutcome): void => {
     if (outcome.ok) done(outcome.value.changed)
     else if (outcome.error.kind === 'unavailable' || TEMPORARY.has(outcome.error.kind)) again()
     else failed(outcome.error)
-  })
+  }
+  metadata.propose(command, proposed, initiator)
 }

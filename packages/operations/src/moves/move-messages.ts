@@ -1,9 +1,10 @@
 /** Starts, lists and stops the jobs that move messages. A job runs on the leader of its source queue. */
 
 import { type ExchangeName, type NodeId, ok, type QueueName, type QueueUid } from '@warren/kernel'
-import { isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord, roleOf } from '@warren/model'
+import { actorOf, isStream, type Metadata, NAME_BYTES_MAX, type QueueRecord, queueSubject, roleOf } from '@warren/model'
 import { z } from 'zod'
 import { JOB_OPTIONS, JOB_USAGE } from '../messages/message-options.ts'
+import { currentActor } from '../node/current-actor.ts'
 import type { JobFacts, MoveDestination } from '../node/jobs.ts'
 import type { Place } from '../node/node-control.ts'
 import {
@@ -146,7 +147,7 @@ function orderOf(context: ActionContext, input: z.output<typeof MOVE_INPUT>, que
   const range = confirmedRange(context, queue)
   if (!range.ok) return range
   const isLimited = user !== undefined && user.permissions === undefined
-  return ok({ ...input, user: user?.name, isLimited, range: range.value })
+  return ok({ ...input, user: user?.name, actor: currentActor(), isLimited, range: range.value })
 }
 
 /** A move publishes: to the exchange, or through the default exchange to a queue. The job checks each message again. */
@@ -198,8 +199,20 @@ async function startJob({ app, node }: Place, order: MoveOrder, uid: QueueUid): 
   const total = Math.min(order.select.kind === 'indexes' ? Infinity : messagesReady, countMaxOf(order))
   const job = new MoveJob(app, record, order, { id: app.jobs.nextId(node.name), total })
   app.jobs.add(job)
-  void job.run() // Never rejects.
+  void job.run().then(() => reportRemoval(app, record, order, job.facts.done)) // Never rejects.
   return { job: job.facts }
+}
+
+function reportRemoval(
+  app: Place['app'],
+  queue: QueueRecord,
+  { to, isCopy, actor }: MoveOrder,
+  messages: number,
+): void {
+  if (isCopy) return
+  const target = 'name' in to ? `${to.kind} '${to.name}'` : 'their origin'
+  const detail = to.kind === 'nowhere' ? 'selected messages deleted' : `messages moved to ${target}`
+  app.changes.report(queueSubject('purge', queue, detail), { actor: actor && actorOf(actor), messages })
 }
 
 export const jobsOnNode = defineAction({

@@ -7,6 +7,7 @@ import { z } from 'zod'
 import { showMessage } from '../messages/browse-messages.ts'
 import { PAYLOAD_OPTIONS } from '../messages/message-options.ts'
 import type { MessageView } from '../messages/message-view.ts'
+import { currentActor } from '../node/current-actor.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { queueObject } from '../registry/effects.ts'
@@ -132,7 +133,11 @@ export const deleteMqttRetained = defineAction({
   permission: { tag: 'administrator' },
   async run({ app }, { vhost, filter }) {
     const deleted = await askRetained(app, vhost, filter, true)
-    return deleted.ok ? ok(deleted.value.total) : deleted
+    if (!deleted.ok) return deleted
+    const { total: messages } = deleted.value
+    const subject = { action: 'purge', kind: 'queue', vhost, name: MQTT_RETAINED_QUEUE } as const
+    app.changes.report({ ...subject, detail: 'retained MQTT messages' }, { actor: currentActor(), messages })
+    return ok(messages)
   },
   async dryRun({ app }, { vhost, filter }) {
     const found = await askRetained(app, vhost, filter, false)

@@ -4,6 +4,7 @@ import { ok, type VhostName } from '@warren/kernel'
 import { MqttService, type MqttSessionFacts, type SessionSelector, sessionQueueName } from '@warren/mqtt-state'
 import { z } from 'zod'
 import { effectsOfCommands } from '../effects/command-effects.ts'
+import { currentActor } from '../node/current-actor.ts'
 import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
 import { combinedEffects, type FoundEffects } from '../registry/effects.ts'
 import { VHOST, VHOSTS } from '../registry/fields.ts'
@@ -122,7 +123,7 @@ export const deleteMqttSession = defineAction({
   destroys: true,
   permission: { tag: 'administrator' },
   run: ({ app }, { vhost, clientId }) =>
-    askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done)),
+    askMqtt<void>(app, vhost, (mqtt, done) => mqtt.deleteSession(vhost, clientId, done, { actor: currentActor() })),
   dryRun: sessionEffects,
   route: { at: 'DELETE /mqtt/sessions/:vhost/:name', section: 'MQTT', parameters: { name: 'clientId' } },
   commands: [

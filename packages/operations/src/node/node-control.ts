@@ -197,7 +197,9 @@ export interface AppControl {
   readonly incarnation: Incarnation
   /** The local replica. */
   readonly metadata: Metadata
+  /** The history of changes attributes this and `deleteQueue` to the `currentActor`, also if they fail. */
   propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>>
+  readonly changes: Pick<Broker['changes'], 'report'>
   /**
    * New instances of the filters that the configuration applies to each proposal, for use on a copy of the metadata.
    * `countsAllVhosts` means that a limit counts the queues or exchanges of the whole cluster.

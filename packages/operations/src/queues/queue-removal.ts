@@ -1,7 +1,9 @@
 /** Purges queues for ctl. The HTTP API purges through a session of its user, as RabbitMQ does. */
+
 import type { QueueError } from '@warren/broker'
 import { assertNever, ok } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
+import { reportPurge } from '../changes/report-purge.ts'
 import type { AppControl } from '../node/node-control.ts'
 import { type ActionContext, defineQueueAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { confirmedRange, messagesText } from '../registry/counted-range.ts'
@@ -18,21 +20,7 @@ export const purgeQueue = defineQueueAction({
   destroys: true,
   permission: { tag: 'management', queue: 'read' },
   dryRun: (context, _input, queue) => purgeRefusal(context, queue) ?? effectsWithWaiting(context, queue),
-  async run(context, _input, queue) {
-    const { app } = context
-    const range = purgeRefusal(context, queue) ?? confirmedRange(context, queue)
-    if (!range.ok) return range
-    if (range.value !== undefined) return purgeCounted(context, queue, range.value)
-
-    // The waiting publishes go first, because they would otherwise move into the queue between the two steps.
-    const waitingCount = await purgeWaiting(context, queue)
-    const outcome = await app.purgeQueue(queue)
-    if (outcome.ok) return ok(outcome.value + waitingCount)
-    if (waitingCount === 0) return queueRefusal(app, queue, outcome.error)
-    return unavailable(
-      `dropped ${messagesText(waitingCount)} that waited for the queue, but the queue itself is unavailable`,
-    )
-  },
+  run: async (context, _input, queue) => reportPurge(context, queue, await purge(context, queue)),
   commands: [
     {
       name: 'purge_queue',
@@ -43,6 +31,22 @@ export const purgeQueue = defineQueueAction({
     },
   ],
 })
+
+async function purge(context: ActionContext, queue: QueueRecord): Promise<Outcome<number>> {
+  const { app } = context
+  const range = purgeRefusal(context, queue) ?? confirmedRange(context, queue)
+  if (!range.ok) return range
+  if (range.value !== undefined) return purgeCounted(context, queue, range.value)
+
+  // The waiting publishes go first, because they would otherwise move into the queue between the two steps.
+  const waitingCount = await purgeWaiting(context, queue)
+  const outcome = await app.purgeQueue(queue)
+  if (outcome.ok) return ok(outcome.value + waitingCount)
+  if (waitingCount === 0) return queueRefusal(app, queue, outcome.error)
+  return unavailable(
+    `dropped ${messagesText(waitingCount)} that waited for the queue, but the queue itself is unavailable`,
+  )
+}
 
 /** A purge that is confirmed for a counted range leaves the waiting publishes, which are behind that range. */
 async function effectsWithWaiting(context: ActionContext, queue: QueueRecord): Promise<Outcome<FoundEffects>> {

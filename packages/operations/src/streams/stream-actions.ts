@@ -4,6 +4,7 @@ import type { OffsetSpec, ReplicaStatus, StreamStatus, StreamTracking } from '@w
 import { ok } from '@warren/kernel'
 import { INTERNAL_PUBLISHERS, isReservedName, NAME_BYTES_MAX, type QueueRecord } from '@warren/model'
 import { z } from 'zod'
+import { reportPurge } from '../changes/report-purge.ts'
 import { shownNode } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
 import { type ActionContext, defineQueueAction, type Outcome, refusal } from '../registry/action.ts'
@@ -145,6 +146,7 @@ export const truncateStream = defineQueueAction({
     const first = await firstKept(place, queue, start)
     if (!first.ok) return first
     const removed = await askStream<number>(place, queue, (stream, done) => stream.truncate(first.value, done))
+    reportPurge(place, queue, removed, `truncated before offset ${first.value}`)
     return removed.ok ? ok({ messages: removed.value, first_offset: first.value }) : removed
   },
   async dryRun(place, start, queue) {

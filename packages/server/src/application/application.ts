@@ -8,6 +8,7 @@ import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import { SettingsComparison } from '@warren/cluster'
 import { type Config, defaultMessageMemory } from '@warren/config'
 import { present, type RefusalHistory, type Result, type Scheduler } from '@warren/kernel'
+import { proposerName } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
   decompress,
@@ -29,6 +30,7 @@ import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { ExchangeLog } from '../auditing/exchange-log.ts'
+import { watchOwnChanges } from '../auditing/own-changes.ts'
 import type { Fence } from '../lifecycle/fence.ts'
 import type { RaftSource } from '../lifecycle/raft-source.ts'
 import {
@@ -87,6 +89,8 @@ export interface ApplicationOptions extends Pick<CoreOptions, NodeOption> {
   readonly certificates: ClientCertificates
   readonly plugins: EnabledPlugins
   readonly noteLogin: BrokerOptions['noteLogin']
+  /** Receives every change that this node proposes or reports. */
+  readonly noteChange?: BrokerOptions['noteChange']
   readonly logControl: LogControl
   readonly scheduler: Scheduler
   readonly refusalHistory: RefusalHistory
@@ -147,9 +151,13 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
 }
 
 function coreOptions(options: ApplicationOptions, definitions: () => DefinitionMemory | undefined): CoreOptions {
-  const { config, self } = options
+  const { config, self, noteChange } = options
   return {
     ...options,
+    onMetadata: (service) => {
+      if (noteChange !== undefined) watchOwnChanges(service, proposerName(self.id, self.incarnation), noteChange)
+      options.onMetadata(service)
+    },
     clock: NODE_CLOCK,
     timers: NODE_TIMERS,
     random: NODE_RANDOM,
@@ -180,7 +188,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
 
 /** Opens the broker with its authentication backends, its span exporter and its resource alarms. */
 function openServices(
-  { config, self, log, limits, noteLogin, scheduler, refusalHistory }: ApplicationOptions,
+  { config, self, log, limits, noteLogin, noteChange, scheduler, refusalHistory }: ApplicationOptions,
   { metadata, raft, messageLog, streams, openBroker }: StoredParts,
   onStop: OnStop,
   openExternal: typeof openBackends | undefined,
@@ -204,6 +212,7 @@ function openServices(
     secrets: NODE_SECRETS,
     decompress,
     noteLogin,
+    noteChange,
     refusalHistory,
     scheduler,
   })

@@ -1,8 +1,10 @@
 /** Records logins and changes as JSON lines, in one file per day. Reads are not recorded, and no line contains a secret. */
+
 import type { LoginFact } from '@warren/auth'
 import type { CommandFact } from '@warren/control'
 import { type Log, REDACTED, redact } from '@warren/kernel'
 import type { RequestFact } from '@warren/management'
+import { type ChangeEntry, changeFacts } from '@warren/model'
 import { LineFiles } from './line-files.ts'
 
 /** Matches the names of read-only commands. */
@@ -54,6 +56,11 @@ export class AuditLog {
     // The error of such a command may quote any part of its input.
     const reason = problem !== undefined && count !== undefined ? 'omitted: it may contain a secret' : problem
     this.#write({ event: 'command', ...outcome(reason), client, command, arguments: shown, ...options, ...place })
+  }
+
+  readonly change = (entry: ChangeEntry): void => {
+    const known = Object.entries(changeFacts(entry)).filter(([, value]) => value !== null && value !== false)
+    this.#write({ event: 'change', ...Object.fromEntries(known) })
   }
 
   /** Resolves when every event so far is in the file. */

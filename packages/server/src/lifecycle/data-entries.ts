@@ -1,6 +1,7 @@
 import { WAITING_FOLDER } from '@warren/broker'
 import { LAG_FILE } from '@warren/standby'
 import { REFUSED_COPY_FILE } from './history/copied-node.ts'
+import { LOST_CHANGES_FILE } from './history/lost-changes.ts'
 import { PEER_LOGS_FILE } from './history/peer-logs.ts'
 
 /**
@@ -19,6 +20,7 @@ export const DATA_FILES: readonly string[] = [
   'boot-intent.json',
   'lost-history.json',
   'lost-definitions',
+  LOST_CHANGES_FILE,
   LAG_FILE,
   REFUSED_COPY_FILE,
   PEER_LOGS_FILE,

@@ -5,6 +5,7 @@ import { type Disk, DiskFullError, type Incarnation, type NodeId, type QueueUid,
 import { FOUNDING_LINEAGE, type Metadata } from '@warren/model'
 import { type PartedMirror, rememberHistory } from '@warren/salvage'
 import type { HeartbeatRecord } from './failover-timeout.ts'
+import { rememberChanges } from './history/lost-changes.ts'
 import { rememberDefinitions } from './history/lost-definitions.ts'
 import type { StartRecord } from './history/restored-node.ts'
 import { type Identity, writeIdentity } from './identity-file.ts'
@@ -97,6 +98,7 @@ export class IdentityStore {
   async follow({ lineage, promotions, members, divergedAt }: Superseded, left: LeftHistory): Promise<void> {
     await this.rememberHistory({ ...left, divergedAt })
     await rememberDefinitions(this.#files.disk, left.metadata, divergedAt)
+    await rememberChanges(this.#files.disk, left.metadata, divergedAt) // The merge continues even if this fails.
     const contacts = members.filter(({ id }) => id !== this.#now.id)
     const blank = { isOnlyDisc: false, lacksMetadata: true, mustForgetRaft: true }
     const isOutdated = divergedAt === undefined ? this.#now.isOutdated : true

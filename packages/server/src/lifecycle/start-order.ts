@@ -56,6 +56,7 @@ import { type FailoverSettings, FailoverTimeout, type HeartbeatRecord } from './
 import type { Fence } from './fence.ts'
 import { DiskRecovery } from './history/disk-recovery.ts'
 import { requestMarkersWhileDegraded } from './history/log-markers.ts'
+import { restoreLostChanges } from './history/lost-changes.ts'
 import { restoreLostDefinitions } from './history/lost-definitions.ts'
 import { PeerLogs } from './history/peer-logs.ts'
 import { isThere, QueueRecovery } from './history/queue-recovery.ts'
@@ -272,6 +273,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const savedMessages = new SavedMessages({ registry, metadata, clock: options.clock })
   const standby = await startStandby({ ...options, metadata, broker, fence, clientListeners, salvager })
   onStop('standby', () => standby.stop())
+  void restoreLostChanges(disk, metadata, log.scope('cluster'))
   const core = { metadata, broker, messageLog, salvager, savedMessages, standby, stop }
   return ok(host.complete(core, opened, clientListeners, onStop))
 }

@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
-import { IMPORTED_DEFINITIONS, nodeGroupCount } from '@warren/model'
+import { actorOf, IMPORTED_DEFINITIONS, INTERNAL_USER, nodeGroupCount } from '@warren/model'
 import {
   type AppControl,
+  actAs,
   actionErrorText,
   CLUSTER_TAGS,
   checkDefinitions,
@@ -148,8 +149,9 @@ async function importAll(
   files: readonly DefinitionsFile[],
   { log, signal, vhost }: LoadOptions & ImportOptions,
 ): Promise<void> {
+  const actor = actorOf({ user: INTERNAL_USER, protocol: 'config', client: 'load_definitions' })
   for (;;) {
-    const outcome = await importFiles(place, files, vhost === undefined ? {} : { vhost })
+    const outcome = await actAs(actor, () => importFiles(place, files, vhost === undefined ? {} : { vhost }))
     if (outcome.ok) {
       for (const [at, { name: file }] of files.entries()) {
         for (const warning of outcome.value[at] ?? [])

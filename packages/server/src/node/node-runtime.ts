@@ -79,7 +79,7 @@ import { logStartupComplete } from './startup-log.ts'
 
 interface NodeRuntimeOptions
   extends IdentityFiles,
-    Pick<ApplicationOptions, 'certificates' | 'noteLogin' | 'logControl'> {
+    Pick<ApplicationOptions, 'certificates' | 'noteLogin' | 'noteChange' | 'logControl'> {
   readonly config: Config
   readonly environment: { readonly [key: string]: Json }
   readonly cookie: CookieControl
@@ -381,6 +381,7 @@ export class NodeRuntime implements NodeControl {
       scheduler: this.scheduler,
       refusalHistory: this.#refusalHistory,
       noteLogin,
+      noteChange: this.#options.noteChange,
       logControl,
       config,
       certificates,

@@ -91,7 +91,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
     additionalNodes,
     firstNode: dependencies.firstNode,
     certificates,
-    noteLogin: config.logsLogins ? withLoginLog(log.scope('user'), audit?.login) : audit?.login,
+    ...recordersOf(config, log, audit),
     logControl: dependencies.logControl,
     identity,
     disk,
@@ -285,6 +285,11 @@ function invite(
       { link },
     )
   return setupLink
+}
+
+function recordersOf({ logsLogins }: Config, log: Log, audit: AuditLog | undefined) {
+  const noteLogin = logsLogins ? withLoginLog(log.scope('user'), audit?.login) : audit?.login
+  return { noteLogin, noteChange: audit?.change }
 }
 
 function withLoginLog(log: Log, audit: NoteLogin | undefined): NoteLogin {

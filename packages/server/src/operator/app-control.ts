@@ -20,15 +20,26 @@ import {
   jsonPayload,
   type MetadataService,
   type Peer,
+  type ProposeOutcome,
   type RequestType,
   type Unavailable,
 } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
-import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import {
+  type Command,
+  type CommandOk,
+  commandSubject,
+  type DomainError,
+  type Metadata,
+  type QueueRecord,
+  queueSubject,
+  type UserRecord,
+} from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
   type AppControl,
   type ClientControl,
+  currentActor,
   type FederationControl,
   Jobs,
   LastSizes,
@@ -95,6 +106,7 @@ export class RunningApp implements AppControl {
       metadata,
       broker,
       retained,
+      currentActor,
       clock,
       timers: this.timers,
     })
@@ -167,8 +179,18 @@ export class RunningApp implements AppControl {
     return this.#application.stop()
   }
 
-  propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
-    return new Promise((resolve) => this.#application.metadata.propose(command, resolve))
+  get changes(): AppControl['changes'] {
+    return this.#application.broker.changes
+  }
+
+  async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
+    const actor = currentActor()
+    const { metadata } = this.#application
+    const outcome = await new Promise<ProposeOutcome>((resolve) => metadata.propose(command, resolve, { actor }))
+    if (outcome.ok || actor === undefined) return outcome
+    const subject = commandSubject(command, this.metadata)
+    if (subject !== undefined) this.changes.report(subject, { actor }, outcome.error.kind)
+    return outcome
   }
 
   barrier(): Promise<Result<void, Unavailable>> {
@@ -405,11 +427,17 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.broker.directory.get(record).consumers(resolve))
   }
 
-  deleteQueue(
+  async deleteQueue(
     record: QueueRecord,
     options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
   ): Promise<Result<number, QueueError>> {
-    return new Promise((resolve) => this.#application.broker.directory.get(record).delete(options, resolve))
+    const initiator = { actor: currentActor() }
+    const queue = this.#application.broker.directory.get(record)
+    const outcome = await new Promise<Result<number, QueueError>>((resolve) =>
+      queue.delete({ ...options, initiator }, resolve),
+    )
+    if (!outcome.ok) this.changes.report(queueSubject('delete', record), initiator, outcome.error.kind)
+    return outcome
   }
 
   purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>> {

@@ -8,7 +8,16 @@ import type { LoginFact } from '@warren/auth'
 import type { ConnectionFacts, ConsumeOptions } from '@warren/broker'
 import { ByteWriter, encodeContent, type PlainTable, plainToTable, tableToPlain } from '@warren/codec'
 import type { Clock, NodeId, VhostName } from '@warren/kernel'
-import { type BindingRecord, EVENT_EXCHANGE, EVENT_EXCHANGE_PARAMETER, type MetadataEvent } from '@warren/model'
+import {
+  type BindingRecord,
+  type ChangeEntry,
+  describeEvent,
+  EVENT_EXCHANGE,
+  EVENT_EXCHANGE_PARAMETER,
+  type MetadataEvent,
+  type Proposal,
+} from '@warren/model'
+import { initiatorHeaders, ownEventOf } from './change-events.ts'
 import { DeferredPublisher, type DeferredPublisherOptions } from './deferred-publisher.ts'
 import { bindingDeleted, eventsOf } from './metadata-events.ts'
 
@@ -58,12 +67,27 @@ export class EventExchange {
     this.#vhosts = own.map(({ vhost }) => vhost as VhostName) // A parameter's vhost exists.
   }
 
-  metadataChanged(event: MetadataEvent): void {
+  metadataChanged(event: MetadataEvent, proposal?: Proposal): void {
     if ('exchange' in event && event.exchange.name === EVENT_EXCHANGE) this.readVhosts()
     if (event.kind === 'vhostDeleted') this.readVhosts()
     if (this.#vhosts.length === 0 || !this.#isReporter()) return
-    if (event.kind === 'unbound') this.#publishUnbound(event.bindings)
-    else for (const [routingKey, headers] of eventsOf(event)) this.#publish(routingKey, headers)
+
+    // The entry of a vhost follows those of its queues.
+    const entry = proposal && describeEvent(event, proposal, this.#options.metadata.current).at(-1)
+    const { actor, cause } = proposal?.origin ?? {}
+    const initiator = proposal?.origin === undefined ? {} : initiatorHeaders(entry ?? { actor, cause })
+    if (event.kind === 'unbound') {
+      this.#publishUnbound(event.bindings, initiator)
+      return
+    }
+    const events = eventsOf(event)
+    for (const [routingKey, headers] of events) this.#publish(routingKey, { ...headers, ...initiator })
+    if (entry !== undefined && (events.length === 0 || event.kind === 'queueChanged')) this.changeReported(entry)
+  }
+
+  /** For a change that has no event in RabbitMQ. */
+  changeReported(entry: ChangeEntry): void {
+    if (this.#vhosts.length > 0) this.#publish(...ownEventOf(entry))
   }
 
   connection(action: 'created' | 'closed', connection: { facts(): ConnectionFacts }): void {
@@ -151,10 +175,10 @@ export class EventExchange {
   }
 
   /** A deleted exchange or queue may have had any number of bindings, so each event is encoded only in its turn. */
-  #publishUnbound(bindings: readonly BindingRecord[]): void {
+  #publishUnbound(bindings: readonly BindingRecord[], initiator: PlainTable): void {
     const encode = (number: number) => {
       const [routingKey, headers] = bindingDeleted(bindings[number] as BindingRecord) // number < count.
-      return { routingKey, content: this.#encodeWithinLimit(routingKey, headers) }
+      return { routingKey, content: this.#encodeWithinLimit(routingKey, { ...headers, ...initiator }) }
     }
 
     for (const vhost of this.#vhosts) {

@@ -5,9 +5,11 @@ import type { MessageDispatcher, QueueDirectory, RouteCache, ScheduleRequests, T
 import type { MetadataAccess } from '@warren/cluster'
 import type { ByteWriter, Decompress } from '@warren/codec'
 import type { Clock, Log, NodeId, Random, RefusalRecorder, Secrets, Timers, VhostName } from '@warren/kernel'
+import type { Actor } from '@warren/model'
 import type { Account, ConnectionLimiter, PublishMeters } from '@warren/resources'
 import type { StreamConsumers, StreamGroups } from '@warren/streams'
 import type { Committer } from '@warren/transactions'
+import type { ChangeReporter } from '../events/change-reporter.ts'
 import type { EventExchange } from '../events/event-exchange.ts'
 import type { Firehose } from '../events/firehose.ts'
 import type { Alarms } from './alarms.ts'
@@ -45,6 +47,7 @@ export interface BrokerContext {
   readonly meters: PublishMeters
   readonly firehose: Firehose
   readonly events: EventExchange
+  readonly changes: ChangeReporter
   /** Undefined if tracing is not configured. */
   readonly tracer: Tracer | undefined
   readonly decompress: Decompress | undefined
@@ -62,7 +65,7 @@ export interface BrokerContext {
   /** A number no other connection or channel of this incarnation has. */
   nextSerial(): number
   /** Deletes a connection's exclusive queues, retrying until it succeeds. `done` is called after the first attempt. */
-  releaseOwner(ownerId: string, done: () => void): void
+  releaseOwner(ownerId: string, done: () => void, actor?: Actor): void
   /** The routes of one user in one vhost, shared by all its channels. */
   routesOf(vhost: VhostName, user: Principal): RouteCache
 }

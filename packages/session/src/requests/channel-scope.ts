@@ -29,7 +29,7 @@ import {
   WORK,
   type WorkSource,
 } from '@warren/kernel'
-import { type Command, type CommandOk, SERVER_NAMED_PREFIX } from '@warren/model'
+import { type Actor, type ChangeSubject, type Command, type CommandOk, SERVER_NAMED_PREFIX } from '@warren/model'
 import type { Account, FlowGate, Lease } from '@warren/resources'
 import { ChannelTap } from '../events/channel-tap.ts'
 import type { BrokerContext } from '../node/broker-context.ts'
@@ -113,9 +113,13 @@ export interface ChannelHost {
   closeConnection(reason: string, cause: Cause): void
   /** As in `ClientConnection`. */
   readonly identity: RefusedClient
+  /** The client, as the history of changes names it. */
+  readonly actor: Actor
   readonly lastNackCause: Cause
   record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void
 }
+
+type AskedChange = Omit<ChangeSubject, 'vhost'>
 
 export class ChannelScope {
   readonly broker: BrokerContext
@@ -145,6 +149,8 @@ export class ChannelScope {
   #leaderDeadlineMs: number | undefined = undefined
   #isWaitNeeded: (() => boolean) | undefined = undefined
   #settleRounds = 0
+  /** The change that the current request asks for, until it has succeeded. */
+  #asked: AskedChange | undefined = undefined
   #generatedName: string | undefined = undefined
   /** Defined while `awaitTurn` waits at a gate, which would keep the message of a closed channel in memory. */
   #leaveGate: (() => void) | undefined = undefined
@@ -161,11 +167,25 @@ export class ChannelScope {
   }
 
   /** `run` may be called several times, and throws a `Refusal` to fail. */
-  request(run: () => void): void {
+  request(run: () => void, asked?: AskedChange): void {
     const mayRun = this.mayRun()
     this.#prepare(run)
+    this.#asked = asked
     if (mayRun) this.#attempt(run)
     else this.awaitTurn(run)
+  }
+
+  /** As `request`. If the request is refused before `run` has called its `done`, the history records that for `asked`. */
+  requestChange<Value>(
+    asked: AskedChange | undefined,
+    run: (done: (value: Value) => void) => void,
+    done: (value: Value) => void,
+  ): void {
+    const succeeded = (value: Value): void => {
+      this.#asked = undefined
+      done(value)
+    }
+    this.request(() => run(succeeded), asked)
   }
 
   /** As `request`, but it never waits for a turn, because protocols rely on it beginning during the call. */
@@ -218,6 +238,7 @@ export class ChannelScope {
     this.scheduler.charge(WORK.request)
     this.doubt = undefined
     this.#run = run
+    this.#asked = undefined
     this.#mayBeStale = true
     this.#leaderDeadlineMs = undefined
     this.#isWaitNeeded = undefined
@@ -304,7 +325,8 @@ export class ChannelScope {
     if (known === undefined) {
       this.#mayBeStale = false // The outcome of a proposal is current.
       this.begin()
-      service.propose(command, (outcome) => this.finish(() => done(accepted(outcome, subject)), abandoned))
+      const proposed = (outcome: ProposeOutcome): void => this.finish(() => done(accepted(outcome, subject)), abandoned)
+      service.propose(command, proposed, { actor: this.host.actor })
     } else if (this.#mayBeStale) {
       this.refresh(() => this.change(authorize, subject, done, abandoned))
     } else if (this.doubt !== undefined && REMOVALS.has(command.kind)) {
@@ -355,6 +377,11 @@ export class ChannelScope {
   #refuse(error: SessionError): void {
     this.isBusy = false
     this.#run = undefined
+    if (this.#asked !== undefined) {
+      const { vhost, actor } = this.host
+      this.broker.changes.report({ ...this.#asked, vhost }, { actor }, error.kind)
+      this.#asked = undefined
+    }
     this.sink.refused(error)
   }
 

@@ -79,19 +79,21 @@ export class OpenStreams {
 
   create(name: string, streamArguments: FieldTable, done: (isNew: boolean) => void): void {
     const { scope } = this
-    scope.request(() => {
+    const run = (end: typeof done): void => {
       if (isReservedName(name)) throw new Refusal({ kind: 'reservedPrefix', entity: 'queue', name })
       const spec = { ...STREAM_FLAGS, queue: name, arguments: streamArguments }
-      declareQueue(scope, spec, ({ isNew }) => done(isNew === true))
-    })
+      declareQueue(scope, spec, ({ isNew }) => end(isNew === true))
+    }
+    scope.requestChange({ action: 'create', kind: 'queue', name }, run, done)
   }
 
   delete(name: string, done: () => void): void {
-    this.scope.request(() => {
+    const run = (end: typeof done): void => {
       this.scope.host.grants.authorize('configure', 'queue', name)
       this.#checkIsStream(name)
-      deleteQueue(this.scope, { queue: name, ifUnused: false, ifEmpty: false }, done)
-    })
+      deleteQueue(this.scope, { queue: name, ifUnused: false, ifEmpty: false }, end)
+    }
+    this.scope.requestChange<void>({ action: 'delete', kind: 'queue', name }, run, done)
   }
 
   /** Needs no permission, like a passive declaration. */
@@ -231,11 +233,13 @@ export class OpenStreams {
   }
 
   createSuperStream(spec: SuperStreamSpec, done: (isNew: boolean) => void): void {
-    this.scope.request(() => createSuperStream(this.scope, spec, done))
+    const asked = { action: 'create', kind: 'exchange', name: spec.name } as const
+    this.scope.requestChange(asked, (end) => createSuperStream(this.scope, spec, end), done)
   }
 
   deleteSuperStream(name: string, done: () => void): void {
-    this.scope.request(() => deleteSuperStream(this.scope, name, done))
+    const asked = { action: 'delete', kind: 'exchange', name } as const
+    this.scope.requestChange<void>(asked, (end) => deleteSuperStream(this.scope, name, end), done)
   }
 
   partitions(superStream: string, done: (streams: readonly string[]) => void): void {

@@ -43,7 +43,7 @@ export function createSuperStream(scope: ChannelScope, spec: SuperStreamSpec, do
       nodeId: broker.nodeId,
       timers: broker.timers,
       metadata: () => broker.metadata.current,
-      propose: (command) => new Promise((resolve) => broker.metadata.propose(command, resolve)),
+      propose: (command) => new Promise((resolve) => broker.metadata.propose(command, resolve, { actor: host.actor })),
     },
     {
       vhost,

@@ -50,14 +50,18 @@ export function addGroups(scope: ChannelScope, uid: QueueUid, done: (hasFailed: 
       return
     }
     scope.begin()
-    service.propose(scope.host.grants.groupsChange(queue), (outcome) => {
-      const hasFailed = !outcome.ok && outcome.error.kind !== 'noSuchQueue'
-      if (hasFailed) {
-        const fields = { vhost: queue.vhost, queue: queue.name, reason: outcome.error.kind }
-        scope.broker.log.warn('queue could not get message groups: JMSXGroupID has no effect for now', fields)
-      }
-      scope.finish(() => done(hasFailed))
-    })
+    service.propose(
+      scope.host.grants.groupsChange(queue),
+      (outcome) => {
+        const hasFailed = !outcome.ok && outcome.error.kind !== 'noSuchQueue'
+        if (hasFailed) {
+          const fields = { vhost: queue.vhost, queue: queue.name, reason: outcome.error.kind }
+          scope.broker.log.warn('queue could not get message groups: JMSXGroupID has no effect for now', fields)
+        }
+        scope.finish(() => done(hasFailed))
+      },
+      { actor: scope.host.actor },
+    )
   })
 }
 

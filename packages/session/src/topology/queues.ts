@@ -1,6 +1,8 @@
 /** Declares, deletes and purges queues, with the checks in RabbitMQ 3.10's order. */
+
 import { permissionsToDeclareQueue, type TopologyCommand } from '@warren/auth'
 import { isReplyName } from '@warren/broker'
+import type { ProposeOutcome } from '@warren/cluster'
 import { type FieldTable, tableLookup } from '@warren/codec'
 import type { QueueName } from '@warren/kernel'
 import {
@@ -9,6 +11,7 @@ import {
   isReservedName,
   QUEUE_TYPES,
   type QueueRecord,
+  queueSubject,
   queueTypeOf,
   REPLY_QUEUE,
   roleOf,
@@ -139,7 +142,7 @@ function createQueue(scope: ChannelScope, given: string, spec: QueueSpec, done: 
     },
     () => {
       // The session closed before the queue was created, so its cleanup has missed it.
-      if (exclusive && host.isClosed) broker.releaseOwner(host.ownerId, () => {})
+      if (exclusive && host.isClosed) broker.releaseOwner(host.ownerId, () => {}, host.actor)
     },
   )
 }
@@ -180,7 +183,7 @@ export function deleteQueue(scope: ChannelScope, deletion: QueueDeletion, done: 
   if ((ifUnused || ifEmpty) && !QUEUE_TYPES[queue.record.settings.type].allows.conditionalDelete)
     throw new Refusal({ kind: 'conditionalDeleteUnsupported', queue: queue.record, ifUnused })
   scope.begin()
-  queue.delete({ ifUnused, ifEmpty }, (result) => {
+  queue.delete({ ifUnused, ifEmpty, initiator: { actor: scope.host.actor } }, (result) => {
     scope.finish(() => {
       if (!result.ok && result.error.kind !== 'notFound') throw queueRefusal(scope, queue.record, result.error)
       done(result.ok ? result.value : 0)
@@ -201,12 +204,13 @@ function deleteWaitingQueue(
   if (ifUnused || ifEmpty) throw queueRefusal(scope, queue, { kind: 'leaderDown' })
 
   scope.begin()
-  scope.broker.metadata.propose({ kind: 'deleteQueue', vhost, name, uid, force: true }, (outcome) => {
+  const proposed = (outcome: ProposeOutcome): void =>
     scope.finish(() => {
       if (!outcome.ok) throw queueRefusal(scope, queue, { kind: 'timeout' })
       done(0)
     })
-  })
+  const command = { kind: 'deleteQueue', vhost, name, uid, force: true } as const
+  scope.broker.metadata.propose(command, proposed, { actor: scope.host.actor })
 }
 
 export function purgeQueue(scope: ChannelScope, name: string, done: (messageCount: number) => void): void {
@@ -216,7 +220,11 @@ export function purgeQueue(scope: ChannelScope, name: string, done: (messageCoun
   // The client's earlier publishes may still wait on this node.
   const waitingCount = queue.takesPublishes ? scope.broker.dispatcher.waiting.purge(queue.record.uid) : 0
   scope.begin()
+  const { actor } = scope.host
   queue.purge((result) => {
+    // The channel may have closed meanwhile, and the messages are gone nevertheless.
+    const messages = result.ok ? result.value + waitingCount : waitingCount
+    if (result.ok || messages > 0) scope.broker.changes.report(queueSubject('purge', queue.record), { actor, messages })
     scope.finish(() => {
       if (!result.ok) throw queueRefusal(scope, queue.record, result.error)
       done(result.value + waitingCount)

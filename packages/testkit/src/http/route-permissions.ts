@@ -133,6 +133,8 @@ const BY_TAG: readonly Row[] = [
     GET /findings
     GET /vhosts/:vhost/findings
     GET /workload
+    GET /changes
+    GET /changes/:vhost
     GET /refusals
     GET /refusals/:vhost
     GET /vhost-resources

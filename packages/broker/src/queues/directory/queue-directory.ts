@@ -191,6 +191,12 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return handle?.dormant === undefined ? handle?.awake().operator : new DormantView(handle.dormant, this.#parts.local)
   }
 
+  /** The messages of a queue or stream that this node leads, and otherwise 0. It opens and wakes nothing. */
+  messageCountOf(record: QueueRecord): number {
+    if (isStream(record)) return this.streams.ledMessageCount(record.uid)
+    return this.#parts.local.handle(record.uid)?.messageCount ?? 0
+  }
+
   /** When a queue that this node leads was last used. For a stream, pass the times that its statistics have. */
   activityOf(uid: QueueUid, ofStream?: ActivityTimes): ActivityReport {
     const { activity } = this.counts

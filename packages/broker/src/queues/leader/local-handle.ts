@@ -82,6 +82,12 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   get readyCount(): number {
     return this.queue?.readyCount ?? this.dormant?.size ?? 0
   }
+  /** The messages that a deletion would remove. It does not wake the queue. */
+  get messageCount(): number {
+    if (this.queue === undefined) return this.dormant?.size ?? 0
+    const { machine, pump } = this.queue
+    return machine.readyCount + machine.unackedCount + machine.delayed.size + pump.blockedDeadLetterCount
+  }
   /** Hot. As in `Admission`. */
   get isLoading(): boolean {
     return this.queue?.admission.isLoading === true

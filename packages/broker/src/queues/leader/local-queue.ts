@@ -451,8 +451,9 @@ export class LocalQueue {
       const waiting = readyCount + delayed.size + this.pump.blockedDeadLetterCount
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, this.consumerRegistry.userCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
+      const answer = (result: Result<void, QueueError>): void => done(result.ok ? ok(this.readyWhenClosed) : result)
       if (obstacle !== undefined) done(fail(obstacle))
-      else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.readyWhenClosed) : result))
+      else this.#deletion.begin(cause, answer, undefined, options.initiator)
     })
   }
 

@@ -14,7 +14,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsEmptying, isExpiryLossless, needsMajority, type QueueRecord } from '@warren/model'
+import { awaitsEmptying, type Initiator, isExpiryLossless, needsMajority, type QueueRecord } from '@warren/model'
 import type { Account, MemoryRefusal, StoredTotals } from '@warren/resources'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import { type ConfirmParts, SinglePublish } from '../../confirm-parts.ts'
@@ -380,7 +380,12 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     return this.#options.metadata.current.sites.switchover?.phase === 'paused'
   }
 
-  deleteRecord(record: QueueRecord, cause: DeletionCause, done: (result: Result<void, QueueError>) => void): void {
+  deleteRecord(
+    record: QueueRecord,
+    cause: DeletionCause,
+    done: (result: Result<void, QueueError>) => void,
+    initiator?: Initiator,
+  ): void {
     // An auto-delete queue must survive when its consumers go because the node stops.
     if (this.#isStopped) {
       done(fail({ kind: 'leaderDown' }))
@@ -392,6 +397,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
       (outcome) => {
         done(deletionResult(outcome, this.handle(uid) === undefined))
       },
+      { actor: initiator?.actor, cause: initiator?.cause, messages: this.handle(uid)?.messageCount },
     )
   }
 

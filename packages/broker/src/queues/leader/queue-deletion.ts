@@ -11,7 +11,7 @@
 
 import type { ProposeOutcome } from '@warren/cluster'
 import { fail, type Log, ok, type Result, type Timers } from '@warren/kernel'
-import type { DeleteQueue, QueueRecord } from '@warren/model'
+import type { DeleteQueue, Initiator, QueueRecord } from '@warren/model'
 import type { DeleteOptions, QueueError } from '../../queue-operations.ts'
 
 const RETRY_MS = 5_000
@@ -40,7 +40,7 @@ export interface DeletionDependencies {
   /** Whether a switchover is disconnecting the clients. */
   isSwitchingOver(): boolean
   /** Proposes the deletion of the queue's record; after a success the directory has closed the queue. */
-  deleteRecord(record: QueueRecord, cause: DeletionCause, done: Done): void
+  deleteRecord(record: QueueRecord, cause: DeletionCause, done: Done, initiator: Initiator | undefined): void
 }
 
 /** Why a queue may not be deleted. `if-empty` is checked first, as in RabbitMQ. */
@@ -65,23 +65,25 @@ export class QueueDeletion {
   }
 
   /** `answered` receives the result of the first attempt, and `ended` the final result. */
-  begin(cause: DeletionCause, answered: Done, ended: Done = () => {}): void {
+  begin(cause: DeletionCause, answered: Done, ended: Done = () => {}, initiator?: Initiator): void {
     this.isUnderWay = true
-    this.#dependencies.deleteRecord(this.#queue.record, cause, (result) => {
+    const proposed: Done = (result) => {
       const isUnknown = !result.ok && result.error.kind === 'unavailable'
       this.#isInDoubt = isUnknown && cause !== 'wanted' && !this.#queue.isClosed
       this.isUnderWay = this.#isInDoubt
       answered(result)
-      if (this.#isInDoubt) this.#dependencies.timers.after(DOUBT_RETRY_MS, () => this.#beginAgain(cause, ended))
+      if (this.#isInDoubt)
+        this.#dependencies.timers.after(DOUBT_RETRY_MS, () => this.#beginAgain(cause, ended, initiator))
       else ended(result)
       const waiting = this.#waiting
       this.#waiting = []
       for (const callback of waiting) callback()
-    })
+    }
+    this.#dependencies.deleteRecord(this.#queue.record, cause, proposed, initiator)
   }
 
-  #beginAgain(cause: DeletionCause, ended: Done): void {
-    if (!this.#queue.isClosed) this.begin(cause, () => {}, ended)
+  #beginAgain(cause: DeletionCause, ended: Done, initiator: Initiator | undefined): void {
+    if (!this.#queue.isClosed) this.begin(cause, () => {}, ended, initiator)
   }
 
   /**
@@ -103,7 +105,7 @@ export class QueueDeletion {
       if (result.ok) this.#dependencies.log.info('queue expired', { vhost, queue: name })
       else if (!this.#queue.isClosed) failed()
     }
-    this.begin(cause, () => {}, ended)
+    this.begin(cause, () => {}, ended, { cause: 'expired' })
   }
 
   /**
@@ -139,7 +141,7 @@ export class QueueDeletion {
       })
       this.#dependencies.timers.after(RETRY_MS, () => this.#beginAbandoned(() => {}))
     }
-    this.begin('unused', () => done(), ended)
+    this.begin('unused', () => done(), ended, { cause: 'auto_delete' })
   }
 }
 

@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import { isLeaderAlone, isTransactionQueue, type QueueRecord } from '@warren/model'
+import { encodeInitiator, isLeaderAlone, isTransactionQueue, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate, Lease } from '@warren/resources'
 import type {
   BrowsedPage,
@@ -170,11 +170,13 @@ export class RemoteQueue implements QueueOperations {
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     const flags = (options.ifUnused ? DELETE_IF_UNUSED : 0) | (options.ifEmpty ? DELETE_IF_EMPTY : 0)
+    // A leader of an earlier release ignores the bytes after the flags.
+    const body = Buffer.concat([Buffer.of(flags), encodeInitiator(options.initiator ?? {})])
     this.#ask(
       KIND_DELETE,
       answered((reader) => reader.u64(), done),
       DELETE_TIMEOUT_MS,
-      flags,
+      body,
     )
   }
 
@@ -190,8 +192,8 @@ export class RemoteQueue implements QueueOperations {
     this.#ask(KIND_CONSUMERS, answered(readConsumerFacts, done))
   }
 
-  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
-    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, flags))
+  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, body?: Buffer): void {
+    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, body))
   }
 
   /** A request must not overtake earlier publishes. */
@@ -200,9 +202,9 @@ export class RemoteQueue implements QueueOperations {
     else this.resendBuffer.afterPublishes(action)
   }
 
-  #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
+  #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, body?: Buffer): void {
     if (this.isDown) request.failed({ kind: 'leaderDown' })
-    else this.client.ask(kind, this.uid, request, timeoutMs, flags)
+    else this.client.ask(kind, this.uid, request, timeoutMs, body)
   }
 }
 

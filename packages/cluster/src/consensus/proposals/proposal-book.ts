@@ -3,7 +3,7 @@
  * each (proposer, sequence) once. Each proposal carries a floor, which lets the state machine forget older numbers.
  */
 import { fail } from '@warren/kernel'
-import type { Command, Proposal } from '@warren/model'
+import type { Command, Origin, Proposal } from '@warren/model'
 import type { ProposeDone } from '../../interfaces/metadata-access.ts'
 import type { RequestId } from '../../peers/peer-requests.ts'
 
@@ -16,6 +16,7 @@ export interface PendingProposal {
   readonly isConfiguration: boolean
   /** As in `Proposal`. */
   countMax: number | undefined
+  origin: Origin | undefined
   /** The term in which the proposal was sent to the leader, or 0 if unsent. A later leader may not have it. */
   sentInTerm: number
   /** The earliest time of the next send. */
@@ -59,6 +60,7 @@ export class ProposalBook {
       done,
       isConfiguration,
       countMax: undefined,
+      origin: undefined,
       sentInTerm: 0,
       retryAtMs: 0,
       batch: undefined,
@@ -69,8 +71,8 @@ export class ProposalBook {
 
   /** Builds the proposal to send, with the current floor. */
   proposalOf(pending: PendingProposal): Proposal {
-    const { sequence, command, countMax } = pending
-    return { proposer: this.#proposer, sequence, floor: this.#floor(), command, countMax }
+    const { sequence, command, countMax, origin } = pending
+    return { proposer: this.#proposer, sequence, floor: this.#floor(), command, countMax, origin }
   }
 
   /** The proposals that are due and have not been sent in `term`, oldest first. */

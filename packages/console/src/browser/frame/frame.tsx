@@ -75,7 +75,17 @@ export function Frame({ children }: { readonly children: ComponentChildren }): J
 }
 
 /** Pages that accept a `vhost` query parameter. */
-const LISTS = new Set(['', 'queues', 'exchanges', 'connections', 'channels', 'consumers', 'refusals', 'policies'])
+const LISTS = new Set([
+  '',
+  'queues',
+  'exchanges',
+  'connections',
+  'channels',
+  'consumers',
+  'refusals',
+  'policies',
+  'changes',
+])
 
 function Menu(): JSX.Element {
   const here = address.value.path[0] ?? ''

@@ -34,6 +34,7 @@ const MENU: readonly (readonly MenuEntry[])[] = [
   ],
   [
     { to: 'policies', title: 'Policies', icon: 'policies' },
+    { to: 'changes', title: 'History', icon: 'history', keywords: 'changes audit deleted purged who' },
     { to: 'jobs', title: 'Jobs', icon: 'jobs' },
     {
       to: 'shovels',

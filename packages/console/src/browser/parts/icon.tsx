@@ -15,6 +15,7 @@ const PATHS = {
   vhosts: 'M12 3l9 5-9 5-9-5zM3 12.500l9 5 9-5M3 17l9 5 9-5',
   definitions: 'M12 3v12M8 11l4 4 4-4M4 17v4h16v-4',
   flags: 'M5 21V4h13l-3 4.500 3 4.500H5',
+  history: 'M12 21a9 9 0 1 0 0-18 9 9 0 0 0 0 18M12 7v5l3 2',
   search: 'M11 18a7 7 0 1 0 0-14 7 7 0 0 0 0 14M16 16l5 5',
   menu: 'M4 7h16M4 12h16M4 17h16',
   close: 'M6 6l12 12M18 6L6 18',

@@ -15,7 +15,7 @@
  * SLICED-8 A member that is being removed is only down until the last slice, but must not take that for a failure.
  */
 import type { NodeId } from '@warren/kernel'
-import type { Command } from '../../schema/command.ts'
+import type { Command, Proposal } from '../../schema/command.ts'
 import type { MetadataEvent } from '../../schema/metadata-event.ts'
 import type { QueueRecord } from '../../schema/record.ts'
 import type { Change } from '../change.ts'
@@ -23,6 +23,7 @@ import type { Steps } from '../decision.ts'
 
 export class SlicedCommand {
   readonly index: number
+  readonly proposal: Proposal
   readonly command: Command
   /** The node of a `nodeUp`. */
   readonly startingNode: NodeId | undefined
@@ -32,7 +33,9 @@ export class SlicedCommand {
   readonly #steps: Steps
   #isFinished = false
 
-  constructor(command: Command, change: Change, steps: Steps) {
+  constructor(proposal: Proposal, change: Change, steps: Steps) {
+    const { command } = proposal
+    this.proposal = proposal
     this.index = change.index
     this.command = command
     this.startingNode = command.kind === 'nodeUp' ? command.node : undefined

@@ -29,6 +29,7 @@ import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { parseStorageQueue, type StorageQueue } from '../../text/storage-queue-name.ts'
 import { durationText } from '../../text/times.ts'
+import { DeletionNotice } from '../changes/deletion-notice.tsx'
 import { BindForm, BindingTable } from '../exchanges/bindings.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { QueueDiagnosis } from '../findings/findings.tsx'
@@ -74,6 +75,7 @@ export function QueuePage({ vhost, name }: ObjectName): JSX.Element {
           )
         }
       />
+      {error?.status === 404 ? <DeletionNotice vhost={vhost} name={name} /> : null}
       <LoadState value={queue} error={error} what={`queue ${name}`} name={name} />
       {queue === undefined ? null : <Parts queue={queue} permissions={permissions} />}
     </>
@@ -402,6 +404,12 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
           'Nacks and drops',
           <a key="n" href={hashOf(['refusals'], { vhost, queue: queue.name })}>
             Recent events
+          </a>,
+        ],
+        [
+          'Changes',
+          <a key="c" href={hashOf(['changes'], { vhost, name: queue.name })}>
+            History
           </a>,
         ],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],

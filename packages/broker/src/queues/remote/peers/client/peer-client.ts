@@ -289,13 +289,13 @@ export class PeerClient implements ConsumerPeer {
   }
 
   /** Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. */
-  ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, flags?: number): void {
+  ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, fields?: Buffer): void {
     if (!this.#lane.isOpen) {
       request.failed(LEADER_DOWN)
       return
     }
     const body = this.#begin(request, uid, timeoutMs)
-    if (flags !== undefined) body.u8(flags)
+    if (fields !== undefined) body.bytes(fields)
     this.#send(kind)
   }
 

@@ -29,6 +29,7 @@
 
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
 import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Refusals, type Result } from '@warren/kernel'
+import { decodeInitiator } from '@warren/model'
 import { SettleRanges } from '@warren/queue'
 import type { FlowGate, GateWaiter } from '@warren/resources'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
@@ -357,7 +358,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       case KIND_DELETE: {
         const flags = reader.u8()
         const options = { ifUnused: (flags & DELETE_IF_UNUSED) !== 0, ifEmpty: (flags & DELETE_IF_EMPTY) !== 0 }
-        queue.delete(options, (result) => this.#answers.result(id, result, (count, body) => body.u64(count)))
+        const initiator = decodeInitiator(reader.bytes(reader.remaining))
+        queue.delete({ ...options, initiator }, (result) =>
+          this.#answers.result(id, result, (count, body) => body.u64(count)),
+        )
         break
       }
       case KIND_STATISTICS:
