@@ -20,6 +20,7 @@ const PAGES: Readonly<Record<string, string>> = {
   connections: 'Connections',
   'connections/{client}': 'web-shop',
   applications: 'Applications',
+  changes: 'History of changes',
   refusals: 'Nacks, drops and disconnects',
   channels: 'Channels',
   'channels/{client}%20(1)': '(1)',

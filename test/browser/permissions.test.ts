@@ -17,6 +17,7 @@ const COMMON = [
   'Consumers',
   'Nacks and drops',
   'Policies',
+  'History',
   'Jobs',
   'Virtual hosts',
 ]

@@ -160,10 +160,11 @@ export class Broker {
     // Listeners are called in the order of their subscription, and the directory subscribes when it opens.
     const absence = new OwnAbsence(context, this.#connections)
     const beforeQueues = [
-      metadata.onEvents((events) => absence.onEvents(events)),
-      metadata.onEvents((events, _index, proposal) => this.changes.countRemovedMessages(events, proposal)),
+      metadata.onEvents((events, _index, proposal) => {
+        this.changes.countRemovedMessages(events, proposal)
+        absence.onEvents(events)
+      }),
       metadata.onRestored(() => absence.onRestored()),
-      () => this.changes.stop(),
     ]
     this.directory.open()
     this.#extensions = options.extensions.map((Extension) => new Extension(context))
@@ -490,6 +491,7 @@ export class Broker {
   #stopQueues(done: () => void): void {
     this.#connectionTimer.end()
     this.#routeSweeper.stop()
+    this.changes.stop()
     for (const extension of this.#extensions) extension.stop()
     this.transactions.close()
     this.commits.stop()

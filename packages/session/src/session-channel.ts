@@ -163,18 +163,18 @@ export class OpenChannel {
 
   declareExchange(spec: ExchangeSpec, done: () => void): void {
     const asked = spec.passive ? undefined : ({ action: 'create', kind: 'exchange', name: spec.exchange } as const)
-    this.#scope.requestChange<void>(asked, (end) => declareExchange(this.#scope, spec, end), done)
+    this.#scope.requestChange(asked, (end) => declareExchange(this.#scope, spec, end), done)
   }
 
   deleteExchange(deletion: ExchangeDeletion, done: () => void): void {
     const asked = { action: 'delete', kind: 'exchange', name: deletion.exchange } as const
-    this.#scope.requestChange<void>(asked, (end) => deleteExchange(this.#scope, deletion, end), done)
+    this.#scope.requestChange(asked, (end) => deleteExchange(this.#scope, deletion, end), done)
   }
 
   changeBinding(change: 'bind' | 'unbind', spec: BindingSpec, done: () => void): void {
     const action = change === 'bind' ? 'create' : 'delete'
     const asked = { action, kind: 'binding', name: spec.destination.name, related: spec.source } as const
-    this.#scope.requestChange<void>(asked, (end) => changeBinding(this.#scope, change, spec, end), done)
+    this.#scope.requestChange(asked, (end) => changeBinding(this.#scope, change, spec, end), done)
   }
 
   /** From this node's metadata, without a read barrier. It is no request. */

@@ -47,10 +47,16 @@ test('logins and changes leave a line each, reading leaves none, and no secret i
   await ask('/overview', 'GET', 'guest:guest')
   await ask('/users/bob', 'DELETE', 'guest:wrongpass')
   await until('all are written', () => text().includes('"DELETE"'))
-  const lines = text()
+  const all = text()
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line) as Record<string, unknown>)
+  const lines = all.filter(({ event }) => event !== 'change')
+  expect(all.filter(({ event }) => event === 'change')).toMatchObject([
+    { action: 'create', kind: 'user', name: 'ann', outcome: 'ok', user: 'rmq-cli', client: 'add_user' },
+    { action: 'delete', kind: 'user', name: 'nobody', outcome: 'refused', user: 'rmq-cli' },
+    { action: 'create', kind: 'user', name: 'bob', outcome: 'ok', user: 'guest', address: '127.0.0.1' },
+  ])
   const peer = expect.stringMatching(/^127\.0\.0\.1:\d+$/)
   const refused = { outcome: 'refused', reason: expect.stringContaining("user 'guest' - invalid credentials") }
   expect(lines.map(({ time: _, node: __, client: ___, ...fact }) => fact)).toEqual([

@@ -86,7 +86,8 @@ describe.runIf(hasHaproxy)('behind HAProxy', () => {
       201,
     )
     expect(await logged('access', `via-${source}`)).toMatch(`${expected} - ann [`)
-    expect(await logged('audit', `via-${source}`)).toContain(`"${expected}"`)
+    for (const mark of [`/via-${source}`, `"name":"via-${source}`])
+      expect(await logged('audit', mark)).toContain(`"${expected}"`)
     // The failed logins of an address are counted under the address of this record.
     await send(port, '127.0.0.21', 'GET whoami', { ...FORGED, ...basic(`nobody-${source}:wrong`) })
     expect(await logged('audit', `nobody-${source}`)).toContain(`"${expected}"`)

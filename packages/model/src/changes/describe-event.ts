@@ -81,9 +81,11 @@ function subjectsOf(event: MetadataEvent, command: Command, origin: Origin, meta
       if (event.queue.name.startsWith(MQTT_NODE_PREFIX)) return undefined
       return queueSubject(event.kind === 'queueDeclared' ? 'create' : 'delete', event.queue, event.queue.settings.type)
     case 'queueChanged':
-      return changedQueue(event, command.kind === 'mergeDefinition' ? command.command : command, origin)
+      return changedQueue(event, unmerged(command), origin)
     case 'exchangeDeclared':
     case 'exchangeDeleted': {
+      // The entry of a new vhost also stands for its predeclared exchanges.
+      if (unmerged(command).kind === 'addVhost') return undefined
       const { vhost, name, type, autoDelete } = event.exchange
       const action = event.kind === 'exchangeDeclared' ? 'create' : 'delete'
       return { action, kind: 'exchange', vhost, name, detail: type, isTemporary: autoDelete }
@@ -109,6 +111,10 @@ function subjectsOf(event: MetadataEvent, command: Command, origin: Origin, meta
   }
 }
 
+function unmerged(command: Command): Command {
+  return command.kind === 'mergeDefinition' ? command.command : command
+}
+
 /** A policy or a failover also changes the record of a queue, but is not a change that someone made to that queue. */
 function changedQueue({ queue, before }: Event<'queueChanged'>, command: Command, { actor }: Origin): Subjects {
   if (command.kind === 'setQueuePaused')
@@ -123,7 +129,7 @@ function changedQueue({ queue, before }: Event<'queueChanged'>, command: Command
 
 /** The entry of a deleted queue or exchange also stands for the bindings to it. */
 function removedBindings(bindings: readonly BindingRecord[], given: Command, objects: ObjectLookup): Subjects {
-  const { kind } = given.kind === 'mergeDefinition' ? given.command : given
+  const { kind } = unmerged(given)
   if (kind !== 'unbind' && kind !== 'changeBindings' && kind !== 'deleteExchange') return undefined
   const hasDestination = ({ vhost, destination: to }: BindingRecord): boolean =>
     (to.kind === 'queue' ? objects.queue(vhost, to.name) : objects.exchange(vhost, to.name)) !== undefined

@@ -14,7 +14,8 @@ test.each([
   ['amq.delayed.x', 'scheduled messages of an exchange', deleteQueue],
   ['amq.transactions.x', 'Commit or roll back', purgeQueue],
 ])('the messages of %s are protected: %s', async (name, text, action) => {
-  expect(await runOnQueue(new OperatorCluster('a'), action, { name }, ALWAYS)).toMatchObject(failure('rejected', text))
+  const queue = { name, arguments: [] }
+  expect(await runOnQueue(new OperatorCluster('a'), action, queue, ALWAYS)).toMatchObject(failure('rejected', text))
 })
 
 test.each([

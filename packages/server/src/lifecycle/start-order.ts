@@ -273,7 +273,7 @@ async function startSteps<Opened extends Services, Listeners extends PausableLis
   const savedMessages = new SavedMessages({ registry, metadata, clock: options.clock })
   const standby = await startStandby({ ...options, metadata, broker, fence, clientListeners, salvager })
   onStop('standby', () => standby.stop())
-  void restoreLostChanges(disk, metadata, log.scope('cluster'))
+  void restoreLostChanges({ disk, metadata, broker, timers, log: log.scope('cluster') })
   const core = { metadata, broker, messageLog, salvager, savedMessages, standby, stop }
   return ok(host.complete(core, opened, clientListeners, onStop))
 }

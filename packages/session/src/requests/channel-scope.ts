@@ -176,14 +176,14 @@ export class ChannelScope {
   }
 
   /** As `request`. If the request is refused before `run` has called its `done`, the history records that for `asked`. */
-  requestChange<Value>(
+  requestChange<Values extends unknown[]>(
     asked: AskedChange | undefined,
-    run: (done: (value: Value) => void) => void,
-    done: (value: Value) => void,
+    run: (done: (...values: Values) => void) => void,
+    done: (...values: Values) => void,
   ): void {
-    const succeeded = (value: Value): void => {
+    const succeeded = (...values: Values): void => {
       this.#asked = undefined
-      done(value)
+      done(...values)
     }
     this.request(() => run(succeeded), asked)
   }

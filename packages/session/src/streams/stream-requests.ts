@@ -93,7 +93,7 @@ export class OpenStreams {
       this.#checkIsStream(name)
       deleteQueue(this.scope, { queue: name, ifUnused: false, ifEmpty: false }, end)
     }
-    this.scope.requestChange<void>({ action: 'delete', kind: 'queue', name }, run, done)
+    this.scope.requestChange({ action: 'delete', kind: 'queue', name }, run, done)
   }
 
   /** Needs no permission, like a passive declaration. */
@@ -239,7 +239,7 @@ export class OpenStreams {
 
   deleteSuperStream(name: string, done: () => void): void {
     const asked = { action: 'delete', kind: 'exchange', name } as const
-    this.scope.requestChange<void>(asked, (end) => deleteSuperStream(this.scope, name, end), done)
+    this.scope.requestChange(asked, (end) => deleteSuperStream(this.scope, name, end), done)
   }
 
   partitions(superStream: string, done: (streams: readonly string[]) => void): void {

@@ -28,7 +28,7 @@ export class MetadataSafety {
   /** `node` has applied `index` and nothing after it. */
   stateAt(node: string, lineage: Lineage, index: number, metadata: Metadata): void {
     this.#highestApplied.set(lineage, Math.max(this.highestApplied(lineage), index))
-    const hash = metadata.hash()
+    const hash = `${metadata.hash()}, history ${historyDigest(metadata)}`
     const key = `${this.#tree.committerOf(lineage, index)}:${index}`
     const known = this.#hashes.get(key)
     if (known === undefined) this.#hashes.set(key, { hash, node })
@@ -58,4 +58,12 @@ export class MetadataSafety {
       )
     }
   }
+}
+
+/** CHANGES-1. The state hash omits the history of changes. */
+function historyDigest({ changes }: Metadata): number {
+  let digest = 0
+  for (const { index, bytes, entry } of changes.all())
+    digest = (Math.imul(digest, 31) + index + bytes + entry.atMs + (entry.messages ?? -1)) | 0
+  return digest
 }

@@ -56,6 +56,7 @@ type Membership = 'blank' | 'member' | 'gone'
 export class MetadataNode implements FaultTarget, WatchedNode {
   readonly name: string
   readonly node: SimNode
+  hasHadFullDisk = false
   membership: Membership = 'blank'
   /** It has asked to leave, and may have been removed without learning of it. */
   hasUnansweredLeave = false
@@ -292,6 +293,7 @@ export class MetadataNode implements FaultTarget, WatchedNode {
   }
 
   fillDisk(): void {
+    this.hasHadFullDisk = true
     this.node.fillDisk()
     this.#wasDiskFull = true
   }

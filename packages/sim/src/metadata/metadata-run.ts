@@ -3,6 +3,7 @@
  * and are cut off. After healing, all members must serve in one history, and every replica must have the changes that
  * this history confirmed.
  */
+
 import { DEFAULT_CLUSTER_SETTINGS } from '@warren/cluster'
 import type { VhostName } from '@warren/kernel'
 import { hasCapability, type Metadata } from '@warren/model'
@@ -17,6 +18,7 @@ import { FinalCheck } from './final-check.ts'
 import { MetadataNode } from './metadata-node.ts'
 import { MetadataWorkload } from './metadata-workload.ts'
 import { Operators } from './operators.ts'
+import { ReportedPurges } from './reported-purges.ts'
 import { drawPlan, type Mode, type RunPlan } from './run-plan.ts'
 import { VisibilityReads } from './visibility-reads.ts'
 
@@ -107,6 +109,8 @@ export class MetadataRun {
     await this.#form()
     const startMs = this.#world.nowMs
     this.#workload.start(this.plan.workPauseMs)
+    const purges = new ReportedPurges(this.#world, () => this.#members())
+    purges.start()
     if (this.plan.hasTrueClocks) this.#reads.start()
     if (this.plan.isSteady && this.plan.mode === 'autoheal') await this.#partition()
     if (this.plan.hasFullDisk) await this.#fillDisk()
@@ -137,6 +141,7 @@ export class MetadataRun {
       members: () => this.#members(),
       cluster: this.#cluster,
     }).run()
+    await purges.check(this.#cluster, this.plan.isSteady)
     return this.#report(recoveryMs)
   }
 

@@ -37,6 +37,15 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('upgrade', 'packages/model/src/apply/node.ts', {
     'an-upgraded-member-keeps-its-old-flags': ['featureFlags: command.featureFlags ?? [],', ''],
   }),
+  ...onlyIn('metadata', 'packages/model/src/encoding/snapshot-reading.ts', {
+    'a-snapshot-loses-the-history': ['  [22, enterChange],\n', '', 'CHANGES-1'],
+  }),
+  ...onlyIn('metadata', 'packages/model/src/changes/record-changes.ts', {
+    'a-report-is-recorded-twice': ['state.changes.addOnce(', 'state.changes.add(', 'CHANGES-4'],
+  }),
+  ...onlyIn('metadata', 'packages/server/src/lifecycle/history/lost-changes.ts', {
+    'a-merge-loses-the-history': ['if (own.length === 0) return true', 'if (own.length >= 0) return true'],
+  }),
   ...onlyIn('pair', 'packages/cluster/src/partition/pair/pair-rules.ts', {
     'both-sides-continue': [" || view.arbiters.some(({ kind }) => kind === 'nobody')", '', 'PAIR-2'],
     'a-ram-node-serves-when-cut-off': ["? 'serve' : 'pause'", "? 'serve' : 'serve'", 'PAIR-6'],

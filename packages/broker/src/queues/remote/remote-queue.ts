@@ -170,13 +170,12 @@ export class RemoteQueue implements QueueOperations {
 
   delete(options: DeleteOptions, done: (result: Result<number, QueueError>) => void): void {
     const flags = (options.ifUnused ? DELETE_IF_UNUSED : 0) | (options.ifEmpty ? DELETE_IF_EMPTY : 0)
-    // A leader of an earlier release ignores the bytes after the flags.
-    const body = Buffer.concat([Buffer.of(flags), encodeInitiator(options.initiator ?? {})])
     this.#ask(
       KIND_DELETE,
       answered((reader) => reader.u64(), done),
       DELETE_TIMEOUT_MS,
-      body,
+      flags,
+      options.initiator && encodeInitiator(options.initiator),
     )
   }
 
@@ -192,8 +191,8 @@ export class RemoteQueue implements QueueOperations {
     this.#ask(KIND_CONSUMERS, answered(readConsumerFacts, done))
   }
 
-  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, body?: Buffer): void {
-    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, body))
+  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number, tail?: Uint8Array): void {
+    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, flags, tail))
   }
 
   /** A request must not overtake earlier publishes. */
@@ -202,9 +201,15 @@ export class RemoteQueue implements QueueOperations {
     else this.resendBuffer.afterPublishes(action)
   }
 
-  #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, body?: Buffer): void {
+  #askNow(
+    kind: number,
+    request: PendingRequest,
+    timeoutMs = REQUEST_TIMEOUT_MS,
+    flags?: number,
+    tail?: Uint8Array,
+  ): void {
     if (this.isDown) request.failed({ kind: 'leaderDown' })
-    else this.client.ask(kind, this.uid, request, timeoutMs, body)
+    else this.client.ask(kind, this.uid, request, timeoutMs, flags, tail)
   }
 }
 

@@ -2,13 +2,16 @@
  * Carries the history of changes from the losing side of a partition into the winning lineage. The file is one encoded
  * `recordChanges` proposal. Unlike the lost definitions, it never fails or delays a merge or a start.
  */
+
 import type { MetadataAccess, ProposeOutcome } from '@warren/cluster'
-import { type Disk, errorMessage, type Log } from '@warren/kernel'
+import { type Disk, errorMessage, type Log, type Timers } from '@warren/kernel'
 import { type ChangeEntry, decodeProposal, encodeProposal, type Metadata, RECORDED_AT_ONCE_MAX } from '@warren/model'
+import { sleep } from '../timing/waits.ts'
 
 export const LOST_CHANGES_FILE = 'lost-changes'
 /** As many as a history holds. */
 const ENTRIES_MAX = 10_000
+const RETRY_MS = 1_000
 
 /** Adds the entries that the winning side may lack to the file. Resolves to false if it cannot be written. */
 export async function rememberChanges(disk: Disk, metadata: Metadata, divergedAt?: number): Promise<boolean> {
@@ -25,23 +28,30 @@ export async function rememberChanges(disk: Disk, metadata: Metadata, divergedAt
   }
 }
 
-/** Never rejects. After a failure the file stays for the next start, and the history stores each entry once (CHANGES-4). */
-export async function restoreLostChanges(disk: Disk, access: Pick<MetadataAccess, 'propose'>, log: Log): Promise<void> {
-  const postpone = (reason: string): void =>
-    log.warn('history of changes from the losing side of a partition not merged: retrying at the next start', {
-      reason,
-    })
+interface RestoreOptions {
+  readonly disk: Disk
+  readonly metadata: Pick<MetadataAccess, 'propose'>
+  readonly broker: { readonly isStopped: boolean }
+  readonly timers: Timers
+  readonly log: Log
+}
+
+/** Never rejects. After a stop the file stays for the next start, and the history stores each entry once (CHANGES-4). */
+export async function restoreLostChanges({ disk, metadata, broker, timers, log }: RestoreOptions): Promise<void> {
   try {
     const entries = await readEntries(disk)
     if (entries === undefined) return
-    for (let at = 0; at < entries.length; at += RECORDED_AT_ONCE_MAX) {
+    for (let at = 0; at < entries.length && !broker.isStopped;) {
       const command = { kind: 'recordChanges', entries: entries.slice(at, at + RECORDED_AT_ONCE_MAX) } as const
-      const outcome = await new Promise<ProposeOutcome>((resolve) => access.propose(command, resolve))
-      if (!outcome.ok) return postpone(outcome.error.kind)
+      const outcome = await new Promise<ProposeOutcome>((resolve) => metadata.propose(command, resolve))
+      if (outcome.ok || outcome.error.kind === 'invalidCommand') at += RECORDED_AT_ONCE_MAX
+      else await sleep(timers, RETRY_MS)
     }
-    await disk.remove(LOST_CHANGES_FILE)
+    if (!broker.isStopped) await disk.remove(LOST_CHANGES_FILE)
   } catch (error) {
-    postpone(errorMessage(error))
+    log.warn('history of changes from the losing side of a partition not merged: retrying at the next start', {
+      reason: errorMessage(error),
+    })
   }
 }
 

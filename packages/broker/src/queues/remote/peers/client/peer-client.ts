@@ -288,14 +288,25 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_CONSUME)
   }
 
-  /** Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. */
-  ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, fields?: Buffer): void {
+  /**
+   * Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. A
+   * leader of an earlier release ignores `tail`.
+   */
+  ask(
+    kind: number,
+    uid: QueueUid,
+    request: PendingRequest,
+    timeoutMs: number,
+    flags?: number,
+    tail?: Uint8Array,
+  ): void {
     if (!this.#lane.isOpen) {
       request.failed(LEADER_DOWN)
       return
     }
     const body = this.#begin(request, uid, timeoutMs)
-    if (fields !== undefined) body.bytes(fields)
+    if (flags !== undefined) body.u8(flags)
+    if (tail !== undefined) body.bytes(tail)
     this.#send(kind)
   }
 

@@ -358,7 +358,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       case KIND_DELETE: {
         const flags = reader.u8()
         const options = { ifUnused: (flags & DELETE_IF_UNUSED) !== 0, ifEmpty: (flags & DELETE_IF_EMPTY) !== 0 }
-        const initiator = decodeInitiator(reader.bytes(reader.remaining))
+        const initiator = reader.remaining > 0 ? decodeInitiator(reader.bytes(reader.remaining)) : undefined
         queue.delete({ ...options, initiator }, (result) =>
           this.#answers.result(id, result, (count, body) => body.u64(count)),
         )
