@@ -129,12 +129,9 @@ test.each(['', '?container_id=mine'])('a shovel between two of its queues runs a
   expect(other.received).toEqual(['order'])
   expect(other.refusals).toBe(0)
 
-  const [first, second, probe] = [
-    other.sources[0],
-    ...other.sources.slice(-2).sort((a, b) => b.isDurable - a.isDurable),
-  ]
-  expect(second.id, 'the container id is kept').toBe(first.id)
-  expect(probe.isDurable, 'the probe for a stream leaves no durable subscription').toBe(false)
+  const { true: runs, false: probes } = Object.groupBy(other.sources, ({ isDurable }) => isDurable)
+  expect(runs, 'the container id is kept').toEqual([runs[0], runs[0]])
+  expect(probes, 'the probes for a stream leave no durable subscription').toHaveLength(2)
 })
 
 test('after a failure, only messages with a delivery count move one at a time', async () => {

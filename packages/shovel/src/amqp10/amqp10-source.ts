@@ -12,9 +12,14 @@ import { DeliveryReporter, UnsettledIds } from './deliveries.ts'
 const CREDIT_MAX = 65_535
 const OFFSET_SPEC = symbolValue('rabbitmq:stream-offset-spec')
 
-function filterOf({ offset, timeMs = 0 }: StreamStart): MapEntry {
-  const value: Value = offset === undefined ? { type: 'timestamp', value: timeMs } : { type: 'ulong', value: offset }
-  return [OFFSET_SPEC, { type: 'described', descriptor: OFFSET_SPEC, value }]
+function filterOf(start: StreamStart | 'last'): MapEntry {
+  return [OFFSET_SPEC, { type: 'described', descriptor: OFFSET_SPEC, value: offsetSpecOf(start) }]
+}
+
+function offsetSpecOf(start: StreamStart | 'last'): Value {
+  if (start === 'last') return { type: 'string', value: start }
+  const { offset, timeMs = 0 } = start
+  return offset === undefined ? { type: 'timestamp', value: timeMs } : { type: 'ulong', value: offset }
 }
 
 export class Amqp10Source implements Source, Consumers {
@@ -75,7 +80,7 @@ export class Amqp10Source implements Source, Consumers {
    * Attaches without credit. Resolves to false if the source is no stream, and the connection must then be closed.
    * `wasStream`: the source has delivered an offset before.
    */
-  async attachToStream(start: StreamStart, wasStream: boolean): Promise<boolean> {
+  async attachToStream(start: StreamStart | 'last', wasStream: boolean): Promise<boolean> {
     try {
       this.#link = await this.#connection.session.attach({ ...this.#options, filter: filterOf(start) })
       return this.#link.isFiltered

@@ -65,9 +65,9 @@ export class StreamCursor {
     return offset === undefined ? this.#start : { offset, timeMs: this.#deliveredAtMs, sample: this.#sample }
   }
 
-  /** Replaces the start in time. The first delivery has this offset or a later one. */
-  startsAt(offset: number): void {
-    if (!this.#isQueue) this.#start = { offset, timeMs: this.#clock.wallMs() }
+  /** Replaces the start in time with a position that does not depend on the source's clock. */
+  startsAt(position: StreamPosition): void {
+    if (!this.#isQueue) this.#start = position
   }
 
   /** Called for each delivery, in the order of the tags. */

@@ -31,9 +31,9 @@ import {
   firstPosition,
   needsPosition,
   type Probe,
+  positionAtEnd,
   probeStream,
   startsAtLast,
-  startsAtNext,
   timeAfter,
 } from './stream-start.ts'
 
@@ -72,6 +72,8 @@ const REPLACED_TEXT =
 const REFILLED_TEXT = 'source: the stream has other messages than before: continuing at the start of the shovel'
 /** A stream that reports messages delivers one at once, unless they have been removed since. */
 const LAST_CHUNK_MS = 30_000
+/** A stream that reports no messages, and has not delivered its last chunk after this time, is empty. */
+const EMPTY_STREAM_MS = 2_000
 const NOT_STORED_TEXT = 'the start position in the stream could not be stored'
 const VANISHED_TEXT = 'messages left the source queue without being moved or consumed'
 
@@ -86,6 +88,7 @@ export class ShovelRun {
   #subscription: Subscription | undefined
   #destination: OpenDestination | undefined
   #pause: Timer | undefined
+  #emptyStream: Timer | undefined
   #demand: DemandConsumer | undefined
   #limit: number | undefined
   #cursor: StreamCursor | undefined
@@ -132,6 +135,7 @@ export class ShovelRun {
   stop(): void {
     this.#isOver = true
     this.#pause?.cancel()
+    this.#emptyStream?.cancel()
     this.#demand?.stop()
     const close = (): void => {
       const { progress } = this
@@ -227,12 +231,19 @@ export class ShovelRun {
 
   /** SHOVEL-9. The probe subscribes before the run does, so its offset is not beyond the run's first message. */
   async #probeEnd({ queue, ready = 0 }: OpenSource): Promise<void> {
-    if (!this.#mayBeStream || ready === 0 || !startsAtNext(this.#settings)) return
+    const start = this.#start
+    if (!this.#mayBeStream || start === undefined) return
+    const { clock, timers } = this.#parts
+    let hasDelivered = false
     const delivered = (lastChunk: number | undefined): void => {
-      // The number of messages is the next offset, until retention removes one.
-      if (lastChunk !== undefined) this.#cursor?.startsAt(Math.max(lastChunk, ready))
+      hasDelivered = true
+      this.#emptyStream?.cancel()
+      if (lastChunk !== undefined)
+        this.#cursor?.startsAt(positionAtEnd(this.#settings, lastChunk, ready, clock.wallMs()))
     }
-    await this.#probe({ queue, start: undefined, wasStream: false, delivered })
+    const isStream = await this.#probe({ queue, start: undefined, wasStream: false, delivered })
+    if (!isStream || hasDelivered || ready > 0 || this.#isOver) return
+    this.#emptyStream = timers.after(EMPTY_STREAM_MS, () => this.#cursor?.startsAt({ timeMs: 0 }))
   }
 
   /** Resolves to undefined unless the shovel starts at `last` in a stream that has messages (SHOVEL-9). */
@@ -398,6 +409,7 @@ export class ShovelRun {
     const rotation = this.#past.rotation ?? (hasFailedAtFirst ? new Rotation() : undefined)
     this.#isOver = true
     this.#pause?.cancel()
+    this.#emptyStream?.cancel()
     this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()

@@ -210,8 +210,8 @@ describe('starting and stopping', () => {
   test('an unchanged shovel keeps its connections', async () => {
     const node = await new Node().define()
     await node.follow()
-    expect(node.network.basic).toHaveLength(2)
-    expect(node.network.openCount).toBe(2)
+    expect(node.network.basic, 'the source, the destination and the probe').toHaveLength(3)
+    expect(node.network.openCount).toBe(3)
   })
 
   test.each([
@@ -400,7 +400,7 @@ describe('static shovels', () => {
 
     await node.follow()
     expect(node.shovels.list()).toMatchObject([{ state: 'running' }])
-    expect(node.network.basic).toHaveLength(2)
+    expect(node.network.basic, 'the source, the destination and the probe').toHaveLength(3)
   })
 
   test('a static shovel keeps its count while it may not run, and is removed at its limit', async () => {

@@ -126,6 +126,38 @@ describe("a restart before the first message does not depend on the source's clo
     expect(run.progress.stream).toMatchObject({ offset })
   })
 
+  test('an outdated count of zero does not make the next run move the whole stream', async () => {
+    const { network, probes, run } = await startedRun()
+    probes[0].deliver({ offset: 40 })
+    await network.pass(60_000)
+
+    expect(run.progress.stream).toEqual({ offset: 40, timeMs: expect.any(Number) })
+  })
+
+  test('a start at an age keeps its time, at which the next run looks for earlier chunks', async () => {
+    const definition = { 'src-consumer-args': { 'x-stream-offset': '30s' } }
+    const { probes, run } = await startedRun({ definition, script: BACKLOG })
+    const { timeMs } = run.progress.stream
+    probes[0].deliver({ offset: 2 })
+
+    expect(run.progress.stream).toEqual({ offset: 2, timeMs })
+  })
+
+  test('over AMQP 1.0, a stream that delivers no last chunk is later read from its beginning', async () => {
+    const { network, run } = await startedRun({ definition: FROM_ADDRESS })
+    await network.pass(2_000)
+
+    expect(run.progress.stream).toEqual({ timeMs: 0 })
+  })
+
+  test('a stream that reports messages is not taken for empty, however late its last chunk is', async () => {
+    const { network, run } = await startedRun({ script: BACKLOG })
+    const { stream } = run.progress
+    await network.pass(10_000)
+
+    expect(run.progress.stream).toEqual(stream)
+  })
+
   test('a late answer of the probe does not replace the position of a delivery', async () => {
     const { source, probes, run } = await startedRun({ script: BACKLOG })
     source.deliver({ offset: 7 })

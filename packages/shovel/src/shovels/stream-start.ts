@@ -2,9 +2,9 @@
  * Decides where a run starts if its source is a stream.
  *
  * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an offset,
- * so the position is the time of the first subscription. It relies on the source's clock being at most
- * `CLOCK_BEHIND_MS` behind, unless the source reports its number of messages, as over AMQP 0-9-1. A stream that was empty
- * is then read from its beginning. In any other, with `next` or `last`, the first run finds the offset with a probe.
+ * so the first run finds the last chunk with a probe, and a stream that was empty is later read from its beginning. Until
+ * the probe has answered, the position is the time of the first subscription, which relies on the source's clock being at
+ * most `CLOCK_BEHIND_MS` behind.
  * A queue keeps its first position, in case a stream replaces it.
  * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
  * on its own connection that starts at the position's time. A queue refuses that start, or ignores it over AMQP 1.0. Other
@@ -58,10 +58,20 @@ export function startsAtLast(settings: ShovelSettings): boolean {
   return configured?.type === 'longstr' && configured.value === 'last'
 }
 
-/** Whether a first start is behind the last message. */
-export function startsAtNext(settings: ShovelSettings): boolean {
+/** The position of a run that has received nothing, given the offset of the last chunk and the number of messages. */
+export function positionAtEnd(
+  settings: ShovelSettings,
+  lastChunk: number,
+  ready: number,
+  nowMs: number,
+): StreamPosition {
   const configured = argumentOf(settings, STREAM_OFFSET)
-  return configured === undefined || (configured.type === 'longstr' && configured.value === 'next')
+  // The number of messages is the next offset, until retention removes one.
+  if (configured?.type !== 'longstr' || configured.value === 'next')
+    return { offset: Math.max(lastChunk, ready), timeMs: nowMs }
+  // With an age, earlier chunks may be on their way. The next run's probe at that time finds them (SHOVEL-10).
+  const ageMs = parseAgeMs(configured.value)
+  return { offset: lastChunk, timeMs: ageMs === undefined ? nowMs : Math.max(0, nowMs - CLOCK_BEHIND_MS - ageMs) }
 }
 
 /** One hash for each address. Two definitions that share one read the same stream from the same start. */
@@ -135,7 +145,7 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     const isTransient = !connection.isRabbitmq || queue.startsWith('topic://')
     const source = new Amqp10Source(connection, { address: queue, isTransient })
     watch(source, () => connections.drop(connection))
-    isOpen = await source.attachToStream(start ?? {}, probe.wasStream)
+    isOpen = await source.attachToStream(start ?? 'last', probe.wasStream)
     if (isOpen) await source.consume('', 1)
     else probe.afterSubscribing(() => connections.drop(connection))
     return isOpen
