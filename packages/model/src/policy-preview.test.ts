@@ -33,9 +33,9 @@ test.each([
   replica.do(command)
 
   expect(queues.map(({ before }) => before.name)).toEqual(names)
-  for (const { after, definitionAfter } of queues) {
-    const actual = present(replica.queue(after.name))
-    expect(after).toEqual({ ...actual, parted: expect.any(Array) })
+  for (const { before, policyAfter, definitionAfter } of queues) {
+    const actual = present(replica.queue(before.name))
+    expect(policyAfter?.name).toBe(command.kind === 'setPolicy' ? actual.policy : actual.operatorPolicy)
     expect(definitionAfter).toEqual(replica.metadata.policyDefinitionOf(actual))
   }
 })

@@ -1,18 +1,17 @@
-/** A dry run of a policy against the existing queues and exchanges. */
+/** Finds the existing queues and exchanges that a policy concerns, without setting it. */
 import { fail, ok, type Result } from '@warren/kernel'
 import { checkedPolicy } from './apply/policy.ts'
-import { queueSettings } from './arguments/queue-settings.ts'
 import { mergedDefinition, parseOperatorPolicyDefinition, parsePolicyDefinition } from './policies/policy-definition.ts'
 import { type Policy, PolicyTable } from './policies/policy-table.ts'
 import type { SetOperatorPolicy, SetPolicy } from './schema/command.ts'
 import type { DomainError } from './schema/domain-error.ts'
 import type { ExchangeRecord, PolicyDefinition, PolicyRecord, QueueRecord } from './schema/record.ts'
-import { place, withoutMirrors } from './state/placement.ts'
 import type { MetadataState } from './state/state.ts'
 
 export interface PreviewedQueue {
   readonly before: QueueRecord
-  readonly after: QueueRecord
+  /** Of the command's kind: a policy or an operator policy. */
+  readonly policyAfter: PolicyRecord | undefined
   /** The policy merged with the operator policy. */
   readonly definitionBefore: PolicyDefinition | undefined
   readonly definitionAfter: PolicyDefinition | undefined
@@ -42,42 +41,30 @@ export function previewPolicy(
   for (const record of tables.get(policy.vhost)?.records() ?? []) table.put(record)
   const put = table.put(policy)
   const topology = state.vhosts.get(policy.vhost)
+  const peers = table
+    .records()
+    .filter(({ name, priority }) => name !== policy.name && priority === policy.priority)
+    .flatMap(({ name }) => table.get(name) ?? [])
   const rivals = new Set<PolicyRecord>()
   const isConcerned = (
     subject: Parameters<PolicyTable['match']>[0],
     name: string,
     known: string | undefined,
   ): boolean => {
-    if (put.isFor(subject, name)) {
-      for (const record of table.records()) {
-        const isRival = record.name !== policy.name && record.priority === policy.priority
-        if (isRival && table.get(record.name)?.isFor(subject, name) === true) rivals.add(record)
-      }
-    }
+    if (!put.isFor(subject, name)) return known === policy.name
+    for (const peer of peers) if (peer.isFor(subject, name)) rivals.add(peer.record)
     return known === policy.name || table.match(subject, name) === put
   }
-  const queues = Array.from(topology?.queues.values() ?? [], (node) => node.record).flatMap((before) => {
+  const queues: PreviewedQueue[] = []
+  for (const { record: before } of topology?.queues.values() ?? []) {
     const { type } = before.settings
-    const known = isOperators ? before.operatorPolicy : before.policy
-    if (!isConcerned(type, before.name, known)) return []
+    if (!isConcerned(type, before.name, isOperators ? before.operatorPolicy : before.policy)) continue
     const now = table.match(type, before.name)
     const own = isOperators ? policyOf(state.policies, before, before.policy) : now
     const operators = isOperators ? now : policyOf(state.operatorPolicies, before, before.operatorPolicy)
     const definitionAfter = mergedDefinition(own?.record.definition, operators?.record.definition)
-    const names = isOperators ? { operatorPolicy: now?.record.name } : { policy: now?.record.name }
-    const settings = queueSettings(
-      before.arguments,
-      mergedDefinition(own?.appliedTo(type), operators?.appliedTo(type)),
-      before.exclusiveOwner !== undefined,
-      before.quorumDefaults,
-      before.durable,
-    )
-    const changed = { ...before, ...names, settings }
-    const isUnmirrored = before.settings.mirroring !== undefined && settings.mirroring === undefined
-    const index = state.appliedIndex + 1
-    const after = isUnmirrored ? withoutMirrors(state, changed, index) : place(state, changed, index)
-    return [{ before, after, definitionBefore: state.definitionFor(before), definitionAfter }]
-  })
+    queues.push({ before, policyAfter: now?.record, definitionBefore: state.definitionFor(before), definitionAfter })
+  }
   const exchanges = isOperators ? [] : Array.from(topology?.exchanges.values() ?? [], (node) => node.record)
   return ok({
     policy,

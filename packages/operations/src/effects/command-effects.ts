@@ -4,7 +4,7 @@
  */
 
 import { ok } from '@warren/kernel'
-import type { Command, Metadata, MetadataEvent, QueueRecord, QueueSelection } from '@warren/model'
+import type { Command, Metadata, MetadataEvent, QueueRecord } from '@warren/model'
 import type { AppControl, NodeControl } from '../node/node-control.ts'
 import { type ActionContext, type Outcome, seesVhost } from '../registry/action.ts'
 import { combinedEffects, type FoundEffects, type NamedObject, type ObjectEffect } from '../registry/effects.ts'
@@ -18,14 +18,13 @@ import { endedRetentionEffects } from './retention-effects.ts'
 import { routingEffects } from './routing-effects.ts'
 import { type Trial, tryCommands } from './trial.ts'
 
-/** Fails with the first refusal of a command. Nothing changes. With `only`, effects on other queues may be missing. */
+/** Fails with the first refusal of a command. Nothing changes. */
 export async function effectsOfCommands(
   context: ActionContext,
   commands: readonly Command[],
-  only?: QueueSelection,
 ): Promise<Outcome<FoundEffects>> {
   const staleness = await catchUpForDryRun(context)
-  const trial = await tryCommands(context.app.metadata, commands, only)
+  const trial = await tryCommands(context.app.metadata, commands)
   return trial.ok ? ok(combinedEffects(staleness, await effectsOfTrial(context, trial.value))) : trial
 }
 

@@ -15,8 +15,9 @@ import {
   type SetPolicy,
 } from '@warren/model'
 import { z } from 'zod'
-import { effectsOfCommands } from '../effects/command-effects.ts'
+import { effectsOfTrial } from '../effects/command-effects.ts'
 import { previewTexts } from '../effects/preview-texts.ts'
+import { tryCommands } from '../effects/trial.ts'
 import { keepingMeaning } from '../formats/translated-policy.ts'
 import { type ActionContext, defineAction, type Outcome } from '../registry/action.ts'
 import { type CommandRows, parseLenientJson } from '../registry/entry-points.ts'
@@ -117,15 +118,17 @@ async function policyEffects(
   command: Extract<Command, { kind: 'setPolicy' | 'setOperatorPolicy' }>,
 ): Promise<Outcome<PolicyEffects>> {
   const { metadata } = place.app
+  await place.app.barrier() // Best effort: the dry run of `set_policy` reports outdated definitions.
   const preview = metadata.previewPolicy(command)
   if (!preview.ok) return preview
   const { queues, exchanges, rivals } = preview.value
-  const isOperators = command.kind === 'setOperatorPolicy'
   const named = ({ policy, operatorPolicy }: PreviewedQueue['before']): string | null =>
-    (isOperators ? operatorPolicy : policy) ?? null
+    (command.kind === 'setOperatorPolicy' ? operatorPolicy : policy) ?? null
   const isChanged = (one: Previewed): boolean => {
-    if ('after' in one)
-      return named(one.before) !== named(one.after) || !isDeepStrictEqual(one.definitionBefore, one.definitionAfter)
+    if (isQueue(one)) {
+      if (named(one.before) !== (one.policyAfter?.name ?? null)) return true
+      return !isDeepStrictEqual(one.definitionBefore, one.definitionAfter)
+    }
     const { vhost, policy } = one.before
     const old = policy === undefined ? undefined : metadata.policy(vhost, policy)
     return policy !== one.policyAfter?.name || !isDeepStrictEqual(old?.definition, one.policyAfter?.definition)
@@ -133,27 +136,29 @@ async function policyEffects(
   const groups = Map.groupBy([...queues, ...exchanges], isChanged)
   const [changed = [], same = []] = [groups.get(true), groups.get(false)]
   const shown = [...changed, ...same].slice(0, ITEMS_MAX)
-  const shownQueues = new Set(shown.flatMap((one) => ('after' in one ? [one.before.name] : [])))
-  const found = await effectsOfCommands(place, [command], shownQueues)
-  if (!found.ok) return found
-  const textsOf = previewTexts(metadata, found.value)
-  const queueEffect = (queue: PreviewedQueue): PolicyEffect => {
-    const { before, after, definitionBefore, definitionAfter } = queue
-    return {
-      object: { kind: 'queue', vhost: before.vhost, name: before.name },
-      before: { policy: named(before), definition: plain(definitionBefore) },
-      after: { policy: named(after), definition: plain(definitionAfter) },
-      ...textsOf(queue),
-    }
-  }
+
+  const shownQueues = new Set(shown.filter(isQueue).map(({ before }) => before.name))
+  const trial = await tryCommands(metadata, [command], shownQueues)
+  if (!trial.ok) return trial
+  const textsOf = previewTexts(metadata, await effectsOfTrial(place, trial.value))
+  const queueEffect = ({ before, policyAfter, definitionBefore, definitionAfter }: PreviewedQueue): PolicyEffect => ({
+    object: { kind: 'queue', vhost: before.vhost, name: before.name },
+    before: { policy: named(before), definition: plain(definitionBefore) },
+    after: { policy: policyAfter?.name ?? null, definition: plain(definitionAfter) },
+    ...textsOf({ before, after: trial.value.metadata.queueByUid(before.uid) ?? before }),
+  })
   const overlapping = rivals.map(({ name }) => name)
   return ok({
-    items: shown.map((one) => ('after' in one ? queueEffect(one) : exchangeEffect(one))),
+    items: shown.map((one) => (isQueue(one) ? queueEffect(one) : exchangeEffect(one))),
     total: queues.length + exchanges.length,
     changed: changed.length,
     overlapping_policies: overlapping,
     rivals: overlapping,
   })
+}
+
+function isQueue(one: Previewed): one is PreviewedQueue {
+  return 'definitionAfter' in one
 }
 
 function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][number]): PolicyEffect {
