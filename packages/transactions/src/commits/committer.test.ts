@@ -202,6 +202,21 @@ test('a commit is rolled back if one of its streams has too few replicas in sync
 })
 
 test.each([
+  ['is running', true, 2, []],
+  ['has stopped', false, 2, [rolledBack("queue 'q2' has too few replicas in sync")]],
+  ['is not enough', true, 3, [rolledBack("queue 'q2' has too few replicas in sync")]],
+])('a commit to a stream that has just moved, and whose former leader %s', (_, running, minInSync, expected) => {
+  const { node, queue, outcomes, commit } = committing()
+  Object.assign(node.metadata, { member: () => ({ running }) })
+  const settings = { ...BELOW_MINIMUM.settings, mirroring: { minInSync } }
+  const moved = { settings, mirrors: ['c', 'b'], epochs: [{ begunAt: 7 }], mirrorsChangedAt: 7 }
+
+  commit(commitOf([publishOf('m', [queue, node.add(2, 'stream', moved)])]))
+
+  expect(outcomes).toEqual(expected)
+})
+
+test.each([
   [{}, true, 1],
   [{}, false, 0],
   [undefined, true, 0],

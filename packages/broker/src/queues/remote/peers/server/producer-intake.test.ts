@@ -1,4 +1,4 @@
-import { EPOCH_INDEXES } from '@warren/kernel'
+import { EPOCH_INDEXES, MessageRef } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { scriptedPublisher, scriptedQueue } from '../../../../../test-support/scripted-leader.ts'
 import { messageOf } from '../../../../../test-support/wire-records.ts'
@@ -188,3 +188,23 @@ test.each(['duplicate', 'discarded'])(
     expect(notes, 'the number, the highest sequence, and the runs').toEqual(['1 4 1 1 3 4'])
   },
 )
+
+test('a publish that is held while its queue loads keeps the time that it has waited', () => {
+  const { queue, publisher, intake } = open()
+  const waiting: (() => void)[] = []
+  const transactions = { whenLoaded: (done: () => void) => waiting.push(done) }
+  const admission = Object.assign(queue.admission, { isLoading: true, transactions })
+  const sent = messageOf('m', true)
+  const record = Buffer.alloc(sent.recordBytes)
+  sent.write(record, 0)
+  const message = new MessageRef()
+  message.read(record, 0, record.length)
+  message.waited(300)
+
+  intake.take(4, 3, PRODUCE_CONFIRMED, 0, message)
+  expect(publisher.lastMessage).toBeUndefined()
+  admission.isLoading = false
+  for (const done of waiting) done()
+
+  expect(publisher.lastMessage?.arrivalAt(1_000)).toBe(700)
+})
