@@ -77,7 +77,9 @@ export async function carriedSums(place: Place, record: MigrationRecord): Promis
     const sum = sums.get(keyOf(vhost, queue, to))
     const counts = COUNTS.map((name) => [name, (sum?.[name] ?? 0) + (part[name] ?? 0)])
     sums.set(keyOf(vhost, queue, to), {
-      ...{ vhost, queue, to },
+      vhost,
+      queue,
+      to,
       ...(Object.fromEntries(counts) as Record<(typeof COUNTS)[number], number>), // Has every key.
       samples: [...(sum?.samples ?? []), ...(part.samples ?? [])],
     })

@@ -36,7 +36,7 @@ export interface RecentDefinition {
   readonly passwordChange?: { readonly id: string; readonly changedAt: number } | undefined
 }
 
-/** What a change has revoked, beyond what its command shows. */
+/** The access that a change has revoked, beyond what its command shows. */
 export interface Revoked {
   /** The hashes that the change replaces or deletes, including those of the changes that were merged with it. */
   readonly passwords?: readonly string[]

@@ -86,7 +86,9 @@ export async function openSource(
     isLocal || rotation === undefined
       ? new Amqp10Source(connection, { address, properties }, true)
       : new InspectingSource(connection, basic, {
-          ...{ address, properties, queue },
+          address,
+          properties,
+          queue,
           deliveryLimit: keepsProtocol.deliveryLimit,
           rotation,
         })
