@@ -23,8 +23,8 @@ import {
   isUpstreamKey,
 } from './product-words.ts'
 
-/** The list of metrics is generated from a scrape, and the sources compose some of its names. */
-const MANUAL = /^(?:README\.md|packages\/docs\/(?!metrics\.md).*\.md)$/
+/** The pages whose names are checked. The list of metrics is generated, and the sources compose some of its names. */
+const MANUAL = /^(?:README\.md|packages\/(?:docs|development)\/(?!metrics\.md).*\.md)$/
 const INDEXES = ['packages/docs/README.md', 'packages/decisions/README.md']
 const LANGUAGES = new Set(['erlang', 'sh', 'console', 'ini', 'js', 'ts', ''])
 const CODE = /`([^`]+)`/g

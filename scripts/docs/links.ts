@@ -6,11 +6,10 @@ import { readMarkdown } from '@warren/testkit/markdown'
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g
 const ELSEWHERE = /^[a-z]+:/
 const ROOT = resolve(import.meta.dirname, '../..')
-const OPERATORS_PAGE =
-  /^(?:README\.md|packages\/config\/CONFIG\.md|packages\/docs\/(?!(?:contributing|formats|ranges|recovery-model)\.md).*)$/
-/** Besides their own pages, operators may be sent to these. The front pages link to the contributors' pages. */
+const OPERATORS_PAGE = /^(?:README\.md|packages\/config\/CONFIG\.md|packages\/docs\/.*)$/
+/** Besides their own pages, operators may be sent to these. The front page links to the contributors' pages. */
 const ALSO_FOR_OPERATORS =
-  /^(?:packages\/docs\/.*|ARCHITECTURE\.md|\.github\/(?:SECURITY|CONTRIBUTING)\.md|scripts\/bench\/README\.md#commands)$/
+  /^(?:ARCHITECTURE\.md|\.github\/(?:SECURITY|CONTRIBUTING)\.md|scripts\/bench\/README\.md#commands)$/
 
 /** Describes the broken links in one line of `file`, which is an absolute path. */
 export function brokenLinks(file: string, line: string): string[] {

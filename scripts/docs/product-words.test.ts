@@ -50,7 +50,7 @@ test.each([
   ['packages/docs/limits.md', '../config/CONFIG.md#unsupported-settings', 0],
   ['packages/docs/limits.md', '../../README.md#performance', 0],
   ['packages/docs/limits.md', '../../deploy/haproxy.cfg', 0],
-  ['packages/docs/contributing.md', '../sim/README.md', 0],
+  ['packages/development/contributing.md', '../sim/README.md', 0],
 ])('a link from %s to %s sends an operator out of the manual %i times', (page, target, count) => {
   expect(linksOutOfManual(join(import.meta.dirname, '../..', page), `[a](${target})`)).toHaveLength(count)
 })

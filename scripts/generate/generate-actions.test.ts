@@ -1,5 +1,5 @@
 // The endpoints and ctl commands that do not follow from an action's declaration alone, each with its reason. Declare a
-// new one with its action (packages/docs/contributing.md): these lists may only shrink.
+// new one with its action (packages/development/contributing.md): these lists may only shrink.
 import { expect, test } from 'vitest'
 import { requestNames } from '../../packages/control/src/adapter/action-command.ts'
 import { HAND_WRITTEN_COMMANDS } from '../../packages/control/src/control-commands.ts'

@@ -47,5 +47,5 @@ export function versionProblem(root: string): string | undefined {
     .split('\n')
     .filter((line) => line.slice(line.indexOf(' ') + 1) === subject)
   if (releases[0] === `${git('rev-parse', 'HEAD^{tree}')} ${subject}`) return undefined
-  return `Only one commit, with the subject "${subject}", may have that version. Set a version that ends with -dev: see "Releasing" in packages/docs/contributing.md.`
+  return `Only one commit, with the subject "${subject}", may have that version. Set a version that ends with -dev: see "Releasing" in packages/development/contributing.md.`
 }

@@ -1,7 +1,7 @@
 /**
  * The decisions about a disk that may be older, empty or damaged, in the order in which a starting node takes them. Each
  * is a synchronous function from evidence to a verdict. The caller collects the evidence and carries out the verdict.
- * docs/recovery-model.md has the table of verdicts, and an example for each rule.
+ * development/recovery-model.md has the table of verdicts, and an example for each rule.
  */
 
 // Step 1. While the node waits for a Raft leader: may it campaign, continue alone, or keep its Raft log at all?

@@ -1,5 +1,5 @@
 /**
- * The role of one node's copy of a queue or stream, derived from the queue's record. docs/recovery-model.md has the
+ * The role of one node's copy of a queue or stream, derived from the queue's record. development/recovery-model.md has the
  * transitions. A role does not say whether the node runs: see member-state.ts.
  *
  * Code outside this package and `recovery` uses these functions instead of the record's `parted`, `quorum` and `yielded`,

@@ -1,5 +1,5 @@
 /**
- * The state of a member, derived from its record. docs/recovery-model.md has the transitions. A caller asks one of the
+ * The state of a member, derived from its record. development/recovery-model.md has the transitions. A caller asks one of the
  * questions below or switches over the state, so a new state does not compile until every question has an answer for it.
  */
 import type { MemberRecord } from '../schema/record.ts'
