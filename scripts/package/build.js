@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { buildConsole } from '../../packages/console/build-console.js'
 import { MESSAGE_PATH_FILE, withPlainMembers } from '../../packages/server/src/process/plain-members.js'
 import { generateProto } from '../generate/generate-proto.js'
+import { copyManual } from './manual.js'
 import { BUNDLED_FILE, NOTICES_FILE, noticesOf, packagesOf } from './notices.js'
 
 const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
@@ -44,6 +45,7 @@ if (bundler !== undefined) {
   const bundled = packagesOf([...programModules, ...consoleModules])
   writeFileSync(join(dist, BUNDLED_FILE), `${JSON.stringify(bundled)}\n`)
   writeFileSync(join(dist, NOTICES_FILE), noticesOf(bundled.map((path) => join(root, path))))
+  copyManual(root, join(dist, 'manual'))
 }
 
 /** The bundler does not load on Node.js before 20.19, where npm also skips its native code. Returns true on success. */

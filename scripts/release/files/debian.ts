@@ -45,6 +45,7 @@ export function buildServicePackage(build: Build, { architecture, folder }: Inst
   writeFile(join(tree, 'usr/share/doc/warren/copyright'), licences.join('\n'))
   const changelog = gzipSync(readFileSync(join(ROOT, 'packages/docs/changelog.md')))
   writeFileSync(join(tree, 'usr/share/doc/warren/changelog.gz'), changelog)
+  link(tree, '/usr/share/doc/warren/manual', '../../../lib/warren/dist/manual')
   addChecker(build, tree, folder)
   pack(build, tree, 'warren', ARCHITECTURES[architecture])
 }
@@ -63,7 +64,15 @@ function addChecker({ epochSeconds, isFast }: Build, tree: string, folder: strin
     `--mtime=@${epochSeconds}`,
     '--mode=a=rX,u+w',
   ]
-  const unused = ['*.map', '*.d.ts', '*.md', 'dist/site', 'node_modules/node-linux-*', 'node_modules/.bin']
+  const unused = [
+    '*.map',
+    '*.d.ts',
+    '*.md',
+    'dist/site',
+    'dist/manual',
+    'node_modules/node-linux-*',
+    'node_modules/.bin',
+  ]
   const options = [...fixed, ...unused.map((pattern) => `--exclude=${pattern}`), '--hard-dereference']
   const gzip = `--use-compress-program=gzip ${isFast ? '-1' : '-6'}`
   const parts = ['dist', 'scripts', 'node_modules', 'package.json']
