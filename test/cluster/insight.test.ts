@@ -78,7 +78,7 @@ test('a queue that nobody consumes needs attention, and says who was the last', 
     expect((await cluster.ask(via, '/queues/%2F/eu/diagnosis')).value).toMatchObject([
       { ...finding, facts: { messages_ready: 1, last_consumer: null } },
     ])
-    expect((await cluster.ask(via, '/attention')).value).toMatchObject([finding])
+    expect((await cluster.ask(via, '/attention')).value).toMatchObject([finding, { code: 'no_witness' }])
   }
   expect((await cluster.ask(2, '/queues/%2F/full/diagnosis')).value).toMatchObject([{ code: 'steady' }])
   expect(await cluster.node(2).mustCtl('diagnosis', 'eu', '-q')).toContain('no_consumers')

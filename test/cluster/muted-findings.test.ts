@@ -14,9 +14,10 @@ test('a muted finding is hidden on every node, after a restart too, until it is 
   }
   const other = cluster.node(2)
   await other.mustCtl('mute_finding', 'no_consumers', 'archive')
-  expect(await api('GET', 'attention')).toMatchObject([{ object: { name: 'orders' } }])
+  expect(await api('GET', 'attention')).toMatchObject([{ object: { name: 'orders' } }, { code: 'no_witness' }])
   expect(await api('GET', 'attention?include_muted=true')).toMatchObject([
     {},
+    { code: 'no_witness' },
     { object: { name: 'archive' }, muted: true },
   ])
   expect(await api('GET', 'queues/%2F/archive/diagnosis')).toMatchObject([{ code: 'no_consumers', muted: true }])
