@@ -18,6 +18,7 @@ import {
 import { nodeGroupProblems } from './node-group.ts'
 import { bitnamiRefusalOf } from './rabbitmq/bitnami.ts'
 import { findConfigFiles, inReadingOrder, readEnabledPlugins } from './rabbitmq/config-locations.ts'
+import { differencesFromRabbitmq } from './rabbitmq/differing-keys.ts'
 import { rabbitmqVariables } from './rabbitmq/variables.ts'
 import { settingsTable } from './schema.ts'
 import { installationOf, PLUGINS_FILE } from './service/installation.ts'
@@ -47,8 +48,13 @@ export interface ConfigSources extends FileSources {
   readonly platform?: string
 }
 
+export interface Check extends CheckRequest {
+  /** The differences from RabbitMQ that apply to the configuration, one line each. */
+  readonly differences: readonly string[]
+}
+
 type Loaded =
-  | { readonly kind: 'config'; readonly config: Config; readonly check: CheckRequest | undefined }
+  | { readonly kind: 'config'; readonly config: Config; readonly check: Check | undefined }
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
 
@@ -70,8 +76,10 @@ export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal
   if (!commandLine.ok) return fail({ exitCode: EXIT_USAGE, problems: [`${commandLine.error} (see --help)`] })
   if (commandLine.value.kind !== 'flags') return ok(commandLine.value)
   const findings: Findings = { problems: [], warnings: [] }
-  const config = readConfig(commandLine.value, sources, findings)
-  if (findings.problems.length === 0) return ok({ kind: 'config', config, check: commandLine.value.check })
+  const { config, givenKeys } = readConfig(commandLine.value, sources, findings)
+  const request = commandLine.value.check
+  const check = request && { ...request, differences: differencesFromRabbitmq(givenKeys, config.plugins) }
+  if (findings.problems.length === 0) return ok({ kind: 'config', config, check })
   const problems = findings.problems.slice(0, PROBLEMS_SHOWN_MAX)
   const more = findings.problems.length - problems.length
   return fail({ exitCode: EXIT_CONFIG, problems: more > 0 ? [...problems, `and ${more} more problems`] : problems })
@@ -125,7 +133,11 @@ function readEntries(
   return { merged, cookie: fromArguments.cookie }
 }
 
-function readConfig(command: ServiceCommand, given: ConfigSources, findings: Findings): Config {
+function readConfig(
+  command: ServiceCommand,
+  given: ConfigSources,
+  findings: Findings,
+): { readonly config: Config; readonly givenKeys: readonly string[] } {
   const { problems, warnings } = findings
   const { flags } = command
   const installation = installationOf(given.environment, command.hasServiceFlag)
@@ -187,7 +199,7 @@ function readConfig(command: ServiceCommand, given: ConfigSources, findings: Fin
   const used = { read, values: [...named, ...Object.values(environment).map(String)] }
   warnings.push(...serviceWarnings(service, config, used, given))
   Object.freeze(warnings)
-  return config
+  return { config, givenKeys: reader.givenKeys() }
 }
 
 /** Reads the files without which a node can still start. */

@@ -6,6 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { KEY_PATTERNS_FILE, keyPatterns } from './key-patterns.ts'
+import { DIFFERING_KEYS } from './rabbitmq/differing-keys.ts'
 import { DIFFERENCES } from './rabbitmq/ignored-keys.ts'
 import { TAKEN_KEYS } from './rabbitmq/taken-keys.ts'
 import { settingsTable } from './schema.ts'
@@ -52,6 +53,13 @@ Every RabbitMQ key on this page can also be written in Erlang terms, under Rabbi
 \`advanced.config\`, in a classic \`rabbitmq.config\` as the main file, or in \`RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS\`
 (\`-rabbit heartbeat 30\`), which overrides the files. As in RabbitMQ, such a setting replaces the whole group of keys:
 \`ssl_options\` in \`advanced.config\` replaces all \`ssl_options.*\` lines.
+
+### Keys that differ from RabbitMQ
+
+These keys take effect, but their default or meaning differs from that in RabbitMQ 4.2. \`warren --check\` prints
+\`Differs from RabbitMQ\` for each one that applies to a configuration.
+
+${table([['Keys', 'Difference', 'Warren', 'RabbitMQ'], ...DIFFERING_KEYS.map(differingRow)])}
 
 ### Encrypted values
 
@@ -112,6 +120,10 @@ export function referencePage(): string {
     '## Keys\n',
     ...keys.map(keySection),
   ].join('\n')
+}
+
+function differingRow({ keys, kind, warren, rabbitmq }: (typeof DIFFERING_KEYS)[number]): readonly string[] {
+  return [keys.map((key) => `\`${key}\``).join(', '), kind, warren, rabbitmq]
 }
 
 function takenRow([key, values]: readonly [string, string]): readonly string[] {

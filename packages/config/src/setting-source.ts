@@ -71,6 +71,11 @@ export class SettingReader {
     }
   }
 
+  /** The keys of the settings that any source has given, each by its main name. */
+  givenKeys(): readonly string[] {
+    return this.#settings.flatMap(([field, { key }]) => (this.#values.has(field) && key !== undefined ? key : []))
+  }
+
   values(): SettingValues {
     const values: Record<string, unknown> = {}
     for (const [field, setting] of this.#settings) {

@@ -48,6 +48,11 @@ test('a changed default is named if it affects the configuration, and is not a w
   expect((await check('prometheus.tcp.ip = 0.0.0.0', {}, flags)).text).not.toContain('Changed default: the metrics')
 })
 
+test('a key that differs from RabbitMQ is named, and is not a warning', async () => {
+  const text = expect.stringContaining('Differs from RabbitMQ: net_ticktime: ')
+  expect(await check('net_ticktime = 60', {}, ['--check', '--fail-on-warnings'])).toEqual({ exitCode: 0, text })
+})
+
 test('control characters in names do not reach the terminal', async () => {
   const { text } = await check('', { bindings: [{ ...BINDING, destination: 'q\u001b[2J\u009b' }] })
   expect(text).toContain("no queue 'q\\u001b[2J\\u009b'")

@@ -4,7 +4,7 @@
  */
 import { Oauth2Provider, openBackends } from '@warren/auth-backends'
 import { type ControlLanes, type LocalMember, MemoryRaftStore, MetadataService } from '@warren/cluster'
-import { type CheckRequest, type Config, cookieProblem, passwordProblem, VERSION } from '@warren/config'
+import { type Check, type Config, cookieProblem, passwordProblem, VERSION } from '@warren/config'
 import {
   escapeControls,
   type Incarnation,
@@ -54,7 +54,7 @@ interface ServiceInputs {
 /** Resolves to the exit code. */
 export async function checkNode(
   config: Config,
-  request: CheckRequest,
+  request: Check,
   terminal: CheckOutput,
   service: ServiceInputs = { problems: [], warnings: [] },
 ): Promise<number> {
@@ -74,6 +74,7 @@ export async function checkNode(
     warn(`a node without data will not start: ${config.formationRefusal}`)
   output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
   for (const notice of config.notices) output.log(`Changed default: ${notice}`)
+  for (const difference of request.differences) output.log(`Differs from RabbitMQ: ${difference}`)
   const checkImport = async (): Promise<void> =>
     output.log(await checkDefinitions(config, request, log, service.definitions))
   for (const step of [...fileSteps(config, log), checkImport]) {
@@ -113,7 +114,7 @@ function fileSteps(config: Config, log: Log): readonly (() => unknown)[] {
 /** Resolves to a line that counts the objects of the resulting cluster. */
 async function checkDefinitions(
   config: Config,
-  { definitions, vhost }: CheckRequest,
+  { definitions, vhost }: Check,
   log: Log,
   contents: ServiceInputs['definitions'],
 ): Promise<string> {
