@@ -1,11 +1,11 @@
-// The pages for the operator of a RabbitMQ. Debian's RabbitMQ runs on one machine, and Warren on a clean one.
+// The pages for the operator of a RabbitMQ. Debian's RabbitMQ runs on one machine, and Warren on clean ones.
 import assert from 'node:assert/strict'
 import { connect } from 'amqplib'
 import { Machine, type Site } from '../machine.ts'
 import { ADD_ADMIN, bodiesOf, PASSWORD, publish } from '../service.ts'
 import { declare, expectOutput } from './expectations.ts'
 import type { Scenario, Stage } from './scenario.ts'
-import { bootWithService } from './three-nodes.ts'
+import { bootWithService, onEach } from './three-nodes.ts'
 
 const MOVER_PASSWORD = 'a good password\n'
 const EVERYTHING = { vhost: '/', configure: '.*', write: '.*', read: '.*' }
@@ -32,12 +32,14 @@ const listenersOf = (user: string): string =>
   `awk -v uid="$(id -u ${user})" '$4 == "0A" && $8 == uid { sub(/^0+:/, "*:", $2); print $2 }' /proc/net/tcp* | sort -u`
 /** Only Erlang has a port mapper, on port 4369. */
 const PORT_MAPPER = /^.*:1111\n/gm
+/** 5671, 15671 and 15691 on all interfaces. */
+const TLS_PORTS = /^\*:(?:1627|3D37|3D4B)\n/gm
 
 /** The pages share the RabbitMQ, which takes long to install. */
 let rabbitmq: Promise<Machine> | undefined
 
 export const FROM_RABBITMQ: readonly Scenario[] = [
-  { page: 'compatibility.md', play: copyConfiguration },
+  { page: 'from-rabbitmq.md', play: goToProduction },
   { page: 'migration.md', play: migrate },
 ]
 
@@ -52,30 +54,52 @@ async function installRabbitmq(site: Site): Promise<Machine> {
   return machine
 }
 
-async function copyConfiguration({ site, reader }: Stage): Promise<void> {
+async function goToProduction({ site, reader }: Stage): Promise<void> {
   rabbitmq ??= installRabbitmq(site)
-  const [old, machine] = await Promise.all([rabbitmq, Machine.boot(site, 'new-1')])
-  reader.machines = [machine, old]
+  const boot = (host: Machine['host']): Promise<Machine> => Machine.boot(site, host)
+  const [old, ...nodes] = await Promise.all([rabbitmq, boot('node-1'), boot('node-2'), boot('node-3')])
+  const [one, two, three] = nodes
+  try {
+    reader.machines = [old]
+    await reader.type(1)
+    await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
+    await one.run('mv /srv/shared/{rabbitmq.tar,exported.json} . && apt-get update -qq')
+    reader.machines = nodes
+    await reader.type(1)
+    await one.run('mv node-2.tar node-3.tar /srv/shared/')
+    await onEach([two, three], 'mv /srv/shared/$(hostname).tar .')
+    await reader.type(undefined, { replace: { $PASSWORD: PASSWORD } })
 
-  await reader.type(1)
-  await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
-  await machine.run('mv /srv/shared/{rabbitmq.tar,exported.json} .')
-  await reader.type()
+    await expectSameService(old, three, await one.run('cat ca.pem'))
+    await assert.rejects(one.run('curl -sf --cacert ca.pem https://node-2:15691/metrics'), 'the metrics need a login')
+    assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
+    assert.match(await one.run('systemctl list-timers warren-backup.timer'), /warren-backup\.service/)
+    assert.match(await one.run('warren --check'), /^Differs from RabbitMQ: the default of mqtt\.durable_queue_type/m)
+    await one.run('test -s /usr/share/doc/warren/manual/from-rabbitmq.md')
 
+    assert.equal(await two.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
+    await two.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
+    await two.run('ctl check_port_listener 5552')
+  } finally {
+    for (const machine of nodes) await machine.destroy()
+  }
+}
+
+/** The node has RabbitMQ's listeners besides those for TLS, and its users, permissions and queues. */
+async function expectSameService(old: Machine, machine: Machine, ca: string): Promise<void> {
   const listeners = (await old.run(listenersOf('rabbitmq'))).replace(PORT_MAPPER, '')
   assert.equal(listeners.match(/^0100007F:/gm)?.length, 3, `three listeners are bound to 127.0.0.1:\n${listeners}`)
-  assert.equal(await machine.run(listenersOf('warren')), listeners)
-  for (const list of ['list_users', 'list_permissions'])
-    assert.equal(await machine.run(`ctl ${list} -s | sort`), await old.run(`rabbitmqctl ${list} -s | sort`))
+  const own = await machine.run(listenersOf('warren'))
+  assert.equal(own.match(TLS_PORTS)?.length, 3, own)
+  assert.equal(own.replace(TLS_PORTS, ''), listeners)
+  for (const list of ['list_users', 'list_permissions']) {
+    const rows = await machine.run(`ctl ${list} -s | grep -v ^prometheus | sort`)
+    assert.equal(rows, await old.run(`rabbitmqctl ${list} -s | sort`))
+  }
   for (const login of ['till:the-password-of-till', 'late:added%20after%20the%20start'])
-    await (await connect(`amqp://${login}@${machine.address}`)).close()
+    await (await connect(`amqps://${login}@${machine.address}`, { ca, servername: machine.host })).close()
   await assert.rejects(machine.run('ctl authenticate_user guest guest'))
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), [])
-
-  assert.equal(await machine.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
-  await machine.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
-  await machine.run('ctl check_port_listener 5552')
-  await machine.destroy()
 }
 
 async function migrate({ site, reader }: Stage): Promise<void> {
