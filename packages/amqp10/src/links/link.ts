@@ -14,7 +14,7 @@ import type { SessionError } from '@warren/session'
 import type { Blame } from '../deliveries/unsettled-deliveries.ts'
 import type { Flow, Transfer } from '../frames/delivery-frames.ts'
 import { causeOfFailure, type Failure, failureOf } from '../frames/errors.ts'
-import { boolean, Code, errorValue, uint } from '../frames/performatives.ts'
+import { boolean, Code, errorValue, symbols, uint } from '../frames/performatives.ts'
 import type { Attach } from './attach.ts'
 import type { LinkHost } from './link-host.ts'
 
@@ -51,6 +51,8 @@ export class Link {
   isPublishing = false
   /** Applies to the deliveries that are unsettled when the link ends. */
   blame: Blame = 'all'
+  /** The capabilities that the answer to the attach offers. */
+  offered: readonly string[] = []
   #isAnswered = false
   #isDetached = false
   readonly #cleanups: Cleanup[] = []
@@ -169,7 +171,7 @@ export class Link {
       undefined,
       isFromReceiver ? uint(0) : undefined,
       isFromReceiver ? undefined : bytesMax,
-      undefined,
+      this.offered.length === 0 ? undefined : symbols(this.offered),
       undefined,
       isPaired ? properties : undefined,
     ])

@@ -25,6 +25,8 @@ import { subscribe } from './subscriptions.ts'
 
 const FILTER_FIELD = 7
 const JMS_QUEUES = ['queue', 'temporary-queue']
+/** The filter expressions that a stream supports, as RabbitMQ 4.2 names them. */
+const STREAM_CAPABILITIES = ['AMQP_FILTEX_PROP_V1_0', 'AMQP_FILTEX_SQL_V1_0']
 const SELECTED_PAGE_MESSAGES = 256
 const PASSIVE = { durable: false, exclusive: false, autoDelete: false, arguments: [], passive: true }
 
@@ -59,7 +61,9 @@ function isStream({ host }: Link, queue: string): boolean {
 }
 
 function consumeFrom(link: Link, terminus: Terminus, queue: string, source: Value | undefined): void {
-  const { stream, selector, ignored } = queueFilters(terminus, isStream(link, queue))
+  const isOfStream = isStream(link, queue)
+  const { stream, selector, ignored } = queueFilters(terminus, isOfStream)
+  if (isOfStream) link.offered = STREAM_CAPABILITIES
   const table = selector === undefined ? [] : [{ name: SELECTOR_ARGUMENT, value: longstr(selector.text) }]
   const selection = { ...stream, arguments: [...stream.arguments, ...table] }
   consume(link, { queue, source: withoutFilters(source, terminus, ignored), selection })

@@ -76,6 +76,11 @@ export class Amqp10Source implements Source, Consumers {
     })
   }
 
+  /** RabbitMQ confirms the filter of `attachToStream` for a queue too, so only this shows that the source is a stream. */
+  get isCertainlyStream(): boolean {
+    return this.#link?.offersExpressions === true
+  }
+
   /**
    * Attaches without credit. Resolves to false if the source is no stream, and the connection must then be closed.
    * `wasStream`: the source has delivered an offset before.
@@ -85,7 +90,7 @@ export class Amqp10Source implements Source, Consumers {
       this.#link = await this.#connection.session.attach({ ...this.#options, filter: filterOf(start) })
       return this.#link.isFiltered
     } catch (error) {
-      // A queue of Warren or RabbitMQ 4 ignores the filter. Other brokers, whose addresses differ, may refuse it.
+      // A queue of Warren or RabbitMQ 4 accepts the filter. Other brokers, whose addresses differ, may refuse it.
       const mayRefuse = !this.#options.address.startsWith('/queues/')
       if (!mayRefuse || !(error instanceof Ended) || error.condition === 'amqp:not-found') throw error
       // RabbitMQ reports a stream without a running replica on the node as an internal error.

@@ -29,6 +29,7 @@ const DURABLE = 2
 const FILTER_FIELD = 7
 /** The index of `max-message-size` among the fields of an attach. */
 const MESSAGE_SIZE_FIELD = 10
+const OFFERED_FIELD = 11
 
 export class ClientLink {
   readonly handle: number
@@ -44,6 +45,8 @@ export class ClientLink {
   echoes = 0
   /** Whether the broker has confirmed a filter of the source (AMQP 1.0 §3.5.3). */
   isFiltered = false
+  /** Whether the broker offers filter expressions, as RabbitMQ since 4.1 and Warren do only for a stream. */
+  offersExpressions = false
   /** The broker's `max-message-size`. */
   messageBytesMax = Number.POSITIVE_INFINITY
   /** The `drain` flag of the receiver's latest flow. */
@@ -257,6 +260,7 @@ export class ClientSession {
     link.messageBytesMax = fields.number(MESSAGE_SIZE_FIELD) || Number.POSITIVE_INFINITY
     const filters = fieldsOf(fields.value(5), Code.source)?.value(FILTER_FIELD)
     link.isFiltered = filters?.type === 'map' && filters.value.length > 0
+    link.offersExpressions = fields.symbols(OFFERED_FIELD).includes('AMQP_FILTEX_PROP_V1_0')
     // Without its terminus the link is refused, and a detach with the reason follows.
     if (fields.value(link.isReceiver ? 5 : 6) !== undefined) link.state = 'attached'
   }

@@ -33,6 +33,7 @@ import {
   type Probe,
   positionAtEnd,
   probeStream,
+  type SourceType,
   startsAtLast,
   timeAfter,
 } from './stream-start.ts'
@@ -241,8 +242,8 @@ export class ShovelRun {
       if (lastChunk !== undefined)
         this.#cursor?.startsAt(positionAtEnd(this.#settings, lastChunk, ready, clock.wallMs()))
     }
-    const isStream = await this.#probe({ queue, start: undefined, wasStream: false, delivered })
-    if (!isStream || hasDelivered || ready > 0 || this.#isOver) return
+    const type = await this.#probe({ queue, start: undefined, wasStream: false, delivered })
+    if (type !== 'stream' || hasDelivered || ready > 0 || this.#isOver) return
     this.#emptyStream = timers.after(EMPTY_STREAM_MS, () => this.#cursor?.startsAt({ timeMs: 0 }))
   }
 
@@ -252,7 +253,7 @@ export class ShovelRun {
     const offset = await new Promise<number | undefined>((resolve, reject) => {
       this.#pause = this.#parts.timers.after(LAST_CHUNK_MS, () => resolve(undefined))
       const opened = this.#probe({ queue, start: undefined, wasStream: false, delivered: resolve })
-      opened.then((isStream) => isStream || resolve(undefined), reject)
+      opened.then((type) => type === 'stream' || resolve(undefined), reject)
     })
     this.#pause?.cancel()
     return offset === undefined ? undefined : { offset, timeMs: this.#parts.clock.wallMs() }
@@ -271,13 +272,14 @@ export class ShovelRun {
     this.#unstoredStart = undefined
   }
 
-  /** SHOVEL-10. Resolves to true if the source is a stream. */
-  #probeTime(queue: string, position: StreamPosition): Promise<boolean> {
+  /** SHOVEL-10. Resolves to false if the source is a queue. */
+  async #probeTime(queue: string, position: StreamPosition): Promise<boolean> {
     const delivered = (offset = Number.POSITIVE_INFINITY): void => {
       if (offset >= (position.offset ?? 0)) return
       this.#continueAt({ timeMs: Math.max(0, position.timeMs - CLOCK_BEHIND_MS) }, REPLACED_TEXT)
     }
-    return this.#probe({ queue, start: timeAfter(position), wasStream: position.offset !== undefined, delivered })
+    const wasStream = position.offset !== undefined
+    return (await this.#probe({ queue, start: timeAfter(position), wasStream, delivered })) !== 'queue'
   }
 
   /** SHOVEL-13. A later offset means that retention or compaction has removed the sample. */
@@ -292,7 +294,7 @@ export class ShovelRun {
     await this.#probe({ queue, start: { offset: sample.offset }, wasStream: true, delivered })
   }
 
-  #probe(probe: Pick<Probe, 'queue' | 'start' | 'wasStream' | 'delivered'>): Promise<boolean> {
+  #probe(probe: Pick<Probe, 'queue' | 'start' | 'wasStream' | 'delivered'>): Promise<SourceType> {
     return probeStream({
       ...probe,
       connections: this.#connections,

@@ -1,4 +1,5 @@
 import { Code, described } from '@warren/amqp10'
+import { symbolValue } from '@warren/amqp10-codec'
 import { describe, expect, test } from 'vitest'
 import { type BasicScript, queueDeclared, refusal } from '../../test-support/peers/basic-peer.ts'
 import {
@@ -22,6 +23,7 @@ const QUEUE: BasicScript = {
   'basic.consume': (consume) =>
     consume.arguments.length > 0 ? refusal(406, "invalid arg 'x-stream-offset'") : undefined,
 }
+const OFFERS_EXPRESSIONS = { attach: { offered: symbolValue('AMQP_FILTEX_PROP_V1_0') } }
 const NOT_STORED = { reason: 'source: the start position in the stream could not be stored' }
 const failToStore = async () => false
 
@@ -144,11 +146,25 @@ describe("a restart before the first message does not depend on the source's clo
   })
 
   test('over AMQP 1.0, a stream that delivers no last chunk is later read from its beginning', async () => {
-    const { network, run } = await startedRun({ definition: FROM_ADDRESS })
+    const { network, run } = await startedRun({ definition: FROM_ADDRESS, amqp10Script: OFFERS_EXPRESSIONS })
     await network.pass(2_000)
 
     expect(run.progress.stream).toEqual({ timeMs: 0 })
   })
+
+  test.each([undefined, { timeMs: 60_000 }])(
+    'a source that only confirms the filter, as a queue of RabbitMQ does, gives the probe no message: %j',
+    async (stream) => {
+      const { network, run } = await startedRun({ definition: FROM_ADDRESS, past: { stream } })
+      const before = run.progress.stream
+      await network.pass(2_000)
+
+      const [, probe] = network.amqp10
+      expect(probe.received('flow')).toEqual([])
+      expect(probe.socket.isDestroyed).toBe(true)
+      expect(run.progress.stream, 'it may still be a stream').toEqual({ timeMs: before.timeMs })
+    },
+  )
 
   test('a stream that reports messages is not taken for empty, however late its last chunk is', async () => {
     const { network, run } = await startedRun({ script: BACKLOG })

@@ -14,7 +14,7 @@ test.each([
   [406, "PRECONDITION_FAILED - invalid arg 'x-stream-offset' for queue 'q' in vhost '/'"],
   [405, "RESOURCE_LOCKED - cannot obtain exclusive access to locked queue 'q' in vhost '/'"],
 ])('a source that refuses the probe with %i %s is no stream', async (code, text) => {
-  expect(await refusedProbe(code, text)).toBe(false)
+  expect(await refusedProbe(code, text)).toBe('queue')
 })
 
 test('a stream that is unavailable fails the run, which keeps its position (SHOVEL-10)', async () => {

@@ -1,10 +1,10 @@
 /**
  * Decides where a run starts if its source is a stream.
  *
- * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an offset,
- * so the first run finds the last chunk with a probe, and a stream that was empty is later read from its beginning. Until
- * the probe has answered, the position is the time of the first subscription, which relies on the source's clock being at
- * most `CLOCK_BEHIND_MS` behind.
+ * SHOVEL-9 A run continues at the position of the previous one. Before the first delivery no protocol reports an
+ * offset, so the first run finds the last chunk with a probe, and a stream that was empty is later read from its
+ * beginning. Until the probe has answered, or if it cannot tell a stream from a queue, the position is the time of the
+ * first subscription, which relies on the source's clock being at most `CLOCK_BEHIND_MS` behind.
  * A queue keeps its first position, in case a stream replaces it.
  * SHOVEL-10 Neither protocol reports a queue's type or identity, so a run with a position first opens a probe: a consumer
  * on its own connection that starts at the position's time. A queue refuses that start, or ignores it over AMQP 1.0. Other
@@ -113,8 +113,11 @@ export function timeAfter({ timeMs }: StreamPosition): StreamStart {
   return { timeMs: Math.ceil((timeMs + 1) / 1000) * 1000 }
 }
 
-/** Resolves to false if the source is no stream. Otherwise the probe stays open until its first delivery. */
-export async function probeStream(probe: Probe): Promise<boolean> {
+/** A source of an `unknown` type gets no credit, because a probe must not take a message from a queue. */
+export type SourceType = 'stream' | 'queue' | 'unknown'
+
+/** The probe of a stream stays open until its first delivery. */
+export async function probeStream(probe: Probe): Promise<SourceType> {
   const { connections, queue, start } = probe
   const { addresses, origin } = probe.settings.source
   const watch = (source: Source, close: () => void): void => {
@@ -145,10 +148,14 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     const isTransient = !connection.isRabbitmq || queue.startsWith('topic://')
     const source = new Amqp10Source(connection, { address: queue, isTransient })
     watch(source, () => connections.drop(connection))
-    isOpen = await source.attachToStream(start ?? 'last', probe.wasStream)
-    if (isOpen) await source.consume('', 1)
-    else probe.afterSubscribing(() => connections.drop(connection))
-    return isOpen
+    const mayBeStream = await source.attachToStream(start ?? 'last', probe.wasStream)
+    isOpen = mayBeStream && (probe.wasStream || source.isCertainlyStream)
+    if (!isOpen) {
+      probe.afterSubscribing(() => connections.drop(connection))
+      return mayBeStream ? 'unknown' : 'queue'
+    }
+    await source.consume('', 1)
+    return 'stream'
   }
   const connection = await connections.connect(addresses)
   watch(connection, () => connections.drop(connection))
@@ -159,7 +166,7 @@ export async function probeStream(probe: Probe): Promise<boolean> {
     connections.drop(connection)
     if (!(error instanceof Refused && (error.isLocked || refusesOffsetInBrokerText(error)))) throw error
   }
-  return isOpen
+  return isOpen ? 'stream' : 'queue'
 }
 
 /** Only the reply text shows this: RabbitMQ uses the same code if a stream has no running replica on the node. */
