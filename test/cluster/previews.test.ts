@@ -72,6 +72,17 @@ test('a policy that stays as it is changes none of its queues and exchanges', as
   await cluster.ask(1, '/policies/%2F/same', 'DELETE')
 })
 
+test('the preview names the node that gets a mirror', async () => {
+  const policy = { name: 'mirrors', pattern: '^mails$', definition: { 'ha-mode': 'all' }, priority: 9 }
+  const { items } = (await cluster.ask(2, '/policy-preview/%2F', 'POST', policy)).value
+  await cluster.ask(1, '/policies/%2F/mirrors', 'PUT', policy)
+  const { slave_nodes: mirrors } = (await cluster.ask(1, '/queues/%2F/mails')).value
+  await cluster.ask(1, '/policies/%2F/mirrors', 'DELETE')
+
+  expect(mirrors).toHaveLength(1)
+  expect(items[0].effects).toContain(`adds a mirror on ${mirrors[0]}`)
+})
+
 test('a permission is checked, and the line named that decides', async () => {
   const check = async (question: object, user = 'guest') =>
     (await cluster.fetch(2, '/permission-check', { method: 'POST', body: { vhost: '/', ...question }, user })).json()
