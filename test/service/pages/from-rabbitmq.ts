@@ -18,6 +18,13 @@ const DEFINITIONS = {
   permissions: ['admin', 'till'].map((user) => ({ user, ...EVERYTHING })),
   queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],
 }
+/** It would take the messages of RabbitMQ's consumers. */
+const SHOVEL = {
+  component: 'shovel',
+  vhost: '/',
+  name: 'orders',
+  value: { 'src-uri': 'amqp://old-1', 'src-queue': 'orders', 'dest-uri': 'amqp://', 'dest-queue': 'orders' },
+}
 /** Each kind of file has a setting that shows in the listeners or the users. */
 const RABBITMQ_FILES = {
   'rabbitmq.conf': 'listeners.tcp.default = 5672\nmanagement.tcp.port = 15672\nmqtt.listeners.tcp.1 = 1883\n',
@@ -64,6 +71,8 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     await reader.type(1)
     await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
     await one.run('mv /srv/shared/{rabbitmq.tar,exported.json} . && apt-get update -qq')
+    const exported = JSON.parse(await one.run('cat exported.json'))
+    await one.write('/root/exported.json', JSON.stringify({ ...exported, parameters: [SHOVEL] }))
     reader.machines = nodes
     await reader.type(1)
     await one.run('mv node-2.tar node-3.tar /srv/shared/')
@@ -71,6 +80,8 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     await reader.type(undefined, { replace: { $PASSWORD: PASSWORD } })
 
     await expectSameService(old, three, await one.run('cat ca.pem'))
+    assert.equal(await one.run('ctl list_parameters --silent'), '')
+    assert.equal(await two.run('find . -type f ! -name ".*"'), '', 'no secret is left behind')
     await assert.rejects(one.run('curl -sf --cacert ca.pem https://node-2:15691/metrics'), 'the metrics need a login')
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
     assert.match(await one.run('systemctl list-timers warren-backup.timer'), /warren-backup\.service/)

@@ -25,6 +25,12 @@ export const DIFFERING_KEYS: readonly DifferingKey[] = [
     warren: 'auto, with which at most one side of a partition serves',
     rabbitmq: 'ignore',
   },
+  {
+    keys: ['disk_free_limit.absolute', 'disk_free_limit.relative'],
+    kind: 'default',
+    warren: '80 MiB',
+    rabbitmq: '50 MB',
+  },
   { keys: ['net_ticktime'], kind: 'default', warren: '5 s', rabbitmq: '60 s' },
   { keys: ['log.file', 'log.console'], kind: 'default', warren: 'the console or the journal', rabbitmq: 'a file' },
   {
@@ -133,10 +139,16 @@ export const DIFFERING_KEYS: readonly DifferingKey[] = [
     rabbitmq: 'the port opens only if its plugin is enabled',
   },
   {
+    keys: ['connection_max'],
+    kind: 'meaning',
+    warren: 'the connections of all protocols count',
+    rabbitmq: 'only AMQP connections count',
+  },
+  {
     keys: ['loopback_users'],
     kind: 'meaning',
-    warren: 'a request through an HTTP proxy is not local',
-    rabbitmq: 'it is local if the proxy is',
+    warren: "a request through an HTTP proxy, or from another site's web page, is not local",
+    rabbitmq: 'only the address of the connection counts',
   },
   {
     keys: ['auth_mechanisms'],
@@ -147,8 +159,9 @@ export const DIFFERING_KEYS: readonly DifferingKey[] = [
   {
     keys: ['ssl_options.crl_check'],
     kind: 'meaning',
-    warren: 'peer and best_effort need the revocation list of every CA in the chain',
-    rabbitmq: "peer checks only the client's certificate, and best_effort accepts a missing list",
+    warren: 'every value needs a file with the revocation list of each CA in the chain',
+    rabbitmq:
+      "lists can be fetched over HTTP, peer checks only the client's certificate, and best_effort accepts a missing list",
   },
   {
     keys: ['management.rates_mode'],
