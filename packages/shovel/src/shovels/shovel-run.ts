@@ -31,9 +31,10 @@ import {
   firstPosition,
   needsPosition,
   type Probe,
+  positionAtEnd,
   probeStream,
+  type SourceType,
   startsAtLast,
-  startsAtNext,
   timeAfter,
 } from './stream-start.ts'
 
@@ -72,6 +73,8 @@ const REPLACED_TEXT =
 const REFILLED_TEXT = 'source: the stream has other messages than before: continuing at the start of the shovel'
 /** A stream that reports messages delivers one at once, unless they have been removed since. */
 const LAST_CHUNK_MS = 30_000
+/** A stream that reports no messages, and has not delivered its last chunk after this time, is empty. */
+const EMPTY_STREAM_MS = 2_000
 const NOT_STORED_TEXT = 'the start position in the stream could not be stored'
 const VANISHED_TEXT = 'messages left the source queue without being moved or consumed'
 
@@ -86,6 +89,7 @@ export class ShovelRun {
   #subscription: Subscription | undefined
   #destination: OpenDestination | undefined
   #pause: Timer | undefined
+  #emptyStream: Timer | undefined
   #demand: DemandConsumer | undefined
   #limit: number | undefined
   #cursor: StreamCursor | undefined
@@ -132,6 +136,7 @@ export class ShovelRun {
   stop(): void {
     this.#isOver = true
     this.#pause?.cancel()
+    this.#emptyStream?.cancel()
     this.#demand?.stop()
     const close = (): void => {
       const { progress } = this
@@ -227,12 +232,19 @@ export class ShovelRun {
 
   /** SHOVEL-9. The probe subscribes before the run does, so its offset is not beyond the run's first message. */
   async #probeEnd({ queue, ready = 0 }: OpenSource): Promise<void> {
-    if (!this.#mayBeStream || ready === 0 || !startsAtNext(this.#settings)) return
+    const start = this.#start
+    if (!this.#mayBeStream || start === undefined) return
+    const { clock, timers } = this.#parts
+    let hasDelivered = false
     const delivered = (lastChunk: number | undefined): void => {
-      // The number of messages is the next offset, until retention removes one.
-      if (lastChunk !== undefined) this.#cursor?.startsAt(Math.max(lastChunk, ready))
+      hasDelivered = true
+      this.#emptyStream?.cancel()
+      if (lastChunk !== undefined)
+        this.#cursor?.startsAt(positionAtEnd(this.#settings, lastChunk, ready, clock.wallMs()))
     }
-    await this.#probe({ queue, start: undefined, wasStream: false, delivered })
+    const type = await this.#probe({ queue, start: undefined, wasStream: false, delivered })
+    if (type !== 'stream' || hasDelivered || ready > 0 || this.#isOver) return
+    this.#emptyStream = timers.after(EMPTY_STREAM_MS, () => this.#cursor?.startsAt({ timeMs: 0 }))
   }
 
   /** Resolves to undefined unless the shovel starts at `last` in a stream that has messages (SHOVEL-9). */
@@ -241,7 +253,7 @@ export class ShovelRun {
     const offset = await new Promise<number | undefined>((resolve, reject) => {
       this.#pause = this.#parts.timers.after(LAST_CHUNK_MS, () => resolve(undefined))
       const opened = this.#probe({ queue, start: undefined, wasStream: false, delivered: resolve })
-      opened.then((isStream) => isStream || resolve(undefined), reject)
+      opened.then((type) => type === 'stream' || resolve(undefined), reject)
     })
     this.#pause?.cancel()
     return offset === undefined ? undefined : { offset, timeMs: this.#parts.clock.wallMs() }
@@ -260,13 +272,14 @@ export class ShovelRun {
     this.#unstoredStart = undefined
   }
 
-  /** SHOVEL-10. Resolves to true if the source is a stream. */
-  #probeTime(queue: string, position: StreamPosition): Promise<boolean> {
+  /** SHOVEL-10. Resolves to false if the source is a queue. */
+  async #probeTime(queue: string, position: StreamPosition): Promise<boolean> {
     const delivered = (offset = Number.POSITIVE_INFINITY): void => {
       if (offset >= (position.offset ?? 0)) return
       this.#continueAt({ timeMs: Math.max(0, position.timeMs - CLOCK_BEHIND_MS) }, REPLACED_TEXT)
     }
-    return this.#probe({ queue, start: timeAfter(position), wasStream: position.offset !== undefined, delivered })
+    const wasStream = position.offset !== undefined
+    return (await this.#probe({ queue, start: timeAfter(position), wasStream, delivered })) !== 'queue'
   }
 
   /** SHOVEL-13. A later offset means that retention or compaction has removed the sample. */
@@ -281,7 +294,7 @@ export class ShovelRun {
     await this.#probe({ queue, start: { offset: sample.offset }, wasStream: true, delivered })
   }
 
-  #probe(probe: Pick<Probe, 'queue' | 'start' | 'wasStream' | 'delivered'>): Promise<boolean> {
+  #probe(probe: Pick<Probe, 'queue' | 'start' | 'wasStream' | 'delivered'>): Promise<SourceType> {
     return probeStream({
       ...probe,
       connections: this.#connections,
@@ -398,6 +411,7 @@ export class ShovelRun {
     const rotation = this.#past.rotation ?? (hasFailedAtFirst ? new Rotation() : undefined)
     this.#isOver = true
     this.#pause?.cancel()
+    this.#emptyStream?.cancel()
     this.#demand?.stop()
     this.#carrier?.stop()
     this.#connections.close()
