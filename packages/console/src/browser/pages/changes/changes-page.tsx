@@ -167,7 +167,7 @@ function Changes({ report: { changes, total, warnings } }: { readonly report: Ch
           Showing the newest {countText(changes.length)} of {countText(total)} changes.{' '}
           <button
             type="button"
-            onClick={() => changeQuery({ until: new Date(changes.at(-1)?.time ?? 0).toISOString() })}
+            onClick={() => changeQuery({ until: endOfOlder(changes) })}
           >
             Show older changes
           </button>
@@ -180,4 +180,10 @@ function Changes({ report: { changes, total, warnings } }: { readonly report: Ch
       )}
     </>
   )
+}
+
+/** The next page repeats the last millisecond, which may have further changes, unless that fills the whole page. */
+function endOfOlder(changes: readonly ChangeRow[]): string {
+  const lastMs = changes.at(-1)?.time ?? 0
+  return new Date(changes[0]?.time === lastMs ? lastMs - 1 : lastMs).toISOString()
 }
