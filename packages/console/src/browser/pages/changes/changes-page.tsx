@@ -165,10 +165,7 @@ function Changes({ report: { changes, total, warnings } }: { readonly report: Ch
       {total > changes.length ? (
         <p class="quiet">
           Showing the newest {countText(changes.length)} of {countText(total)} changes.{' '}
-          <button
-            type="button"
-            onClick={() => changeQuery({ until: endOfOlder(changes) })}
-          >
+          <button type="button" onClick={() => changeQuery({ until: endOfOlder(changes) })}>
             Show older changes
           </button>
         </p>
