@@ -40,9 +40,6 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
   ...onlyIn('metadata', 'packages/model/src/encoding/snapshot-reading.ts', {
     'a-snapshot-loses-the-history': ['  [22, enterChange],\n', '', 'CHANGES-1'],
   }),
-  ...onlyIn('metadata', 'packages/model/src/changes/record-changes.ts', {
-    'a-report-is-recorded-twice': ['state.changes.addOnce(', 'state.changes.add(', 'CHANGES-4'],
-  }),
   ...onlyIn('metadata', 'packages/server/src/lifecycle/history/lost-changes.ts', {
     'a-merge-loses-the-history': ['if (own.length === 0) return true', 'if (own.length >= 0) return true'],
   }),
