@@ -92,8 +92,9 @@ test('a cluster changes its CA without a restart, and without closing a lane', {
   expect(await acceptsCtlOf(oldCa)).toEqual([false, false, false])
   expect(await acceptsCtlOf(newCa)).toEqual([true, true, true])
   expect(countLines(group, 'data lane is up'), 'no lane was opened again').toBe(lanesOpened)
-  const { validToDate } = new X509Certificate(readFileSync(single.options.tls.certFile))
-  expect(await single.mustCtl('certificates')).toContain(validToDate.toISOString())
+  // The new CA is the oldest certificate of the chain, so it expires first.
+  const { validToDate } = new X509Certificate(readFileSync(newCa.file('ca')))
+  expect(await single.mustCtl('certificates')).toContain(`${validToDate.toISOString()} (CN=new CA)`)
   await connection.close()
 
   // The restarted node has only the new files, so the group's processes must use theirs in both directions.
