@@ -480,8 +480,8 @@ export class MetadataService implements MetadataAccess {
   }
 
   /** Removes a member whose application is stopped (forget_cluster_node). */
-  forget(node: NodeId, done: (forgotten: Result<undefined, ForgetError>) => void): void {
-    forgetMember(this.#host, node, done)
+  forget(node: NodeId, done: (forgotten: Result<undefined, ForgetError>) => void, initiator?: Initiator): void {
+    forgetMember(this.#host, node, done, initiator?.actor)
   }
 
   /** One attempt at a forced promotion of this node's site. It also works while the start waits for other nodes. */

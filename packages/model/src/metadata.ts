@@ -84,7 +84,7 @@ import { memberKey } from './state/recent-definitions.ts'
 import { SlicedCommand } from './state/slices/sliced-command.ts'
 import { MetadataState, parameterKey } from './state/state.ts'
 import { AccessControl } from './users/access-control.ts'
-import { validateCommand } from './validation/validate-command.ts'
+import { CommandValidator } from './validation/validate-command.ts'
 
 export interface Applied {
   readonly outcome: Result<CommandOk, DomainError>
@@ -104,6 +104,7 @@ const DUPLICATE: Applied = { outcome: fail({ kind: 'outcomeUnknown' }), events: 
 export class Metadata {
   readonly router: Router
   readonly access: AccessControl
+  readonly validator = new CommandValidator()
   readonly #state: MetadataState
   readonly #hash = new StateHash()
   #unfinished: SlicedCommand | undefined = undefined
@@ -175,7 +176,7 @@ export class Metadata {
 
   /** Returns the outcome of `command`, or undefined if it would change the state and must be proposed. */
   evaluate(command: Command): Result<CommandOk, DomainError> | undefined {
-    const valid = validateCommand(command)
+    const valid = this.validator.validate(command)
     if (!valid.ok) return valid
     const decision = decide(this.#state, valid.value)
     if (!decision.ok) return decision
@@ -200,7 +201,7 @@ export class Metadata {
 
   /** Returns the effect that the policy would have. O(queues and exchanges of its vhost). */
   previewPolicy(command: SetPolicy | SetOperatorPolicy): Result<PolicyPreview, DomainError> {
-    const valid = validateCommand(command)
+    const valid = this.validator.validate(command)
     return valid.ok ? previewPolicy(this.#state, command) : valid
   }
 

@@ -35,13 +35,12 @@ import {
   type UserName,
   type VhostName,
 } from '@warren/kernel'
-import type { ChangeEntry } from '@warren/model'
 import { ConnectionLimiter, LimitTable, NodeMemory, PublishMeters } from '@warren/resources'
 import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { StreamConsumers, StreamDirectory, StreamGroups, type StreamOptions } from '@warren/streams'
 import { CommitServer, Committer, NodeTransactions } from '@warren/transactions'
 import { LRUCache } from 'lru-cache'
-import { ChangeReporter } from './events/change-reporter.ts'
+import { ChangeReporter, type NoteChange } from './events/change-reporter.ts'
 import { EventExchange } from './events/event-exchange.ts'
 import { Firehose } from './events/firehose.ts'
 import { Alarms } from './node/alarms.ts'
@@ -97,7 +96,7 @@ export interface BrokerOptions {
   readonly apiBackends?: readonly BackendStep[] | undefined
   readonly noteLogin?: NoteLogin | undefined
   /** Receives the changes that this node reports: see `ChangeReporter`. */
-  readonly noteChange?: ((entry: ChangeEntry) => void) | undefined
+  readonly noteChange?: NoteChange | undefined
   /** Receives the spans of traced queues. */
   readonly spans?: SpanSink | undefined
   /** Without it, compressed sub-batches of streams are reported as unreadable. */
@@ -298,8 +297,8 @@ function notifiers(
     events,
     changes: new ChangeReporter({
       ...dependencies,
-      reported: (entry) => {
-        options.noteChange?.(entry)
+      reported: (entry, isCount) => {
+        options.noteChange?.(entry, isCount)
         events.changeReported(entry)
       },
     }),

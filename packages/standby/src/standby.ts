@@ -5,7 +5,7 @@
 import type { StandbySource, StandbyStore } from '@warren/broker'
 import type { ProposeOutcome, Unsubscribe } from '@warren/cluster'
 import { type Disk, fail, ok, type Result } from '@warren/kernel'
-import { type Command, domainErrorText, type MetadataEvent } from '@warren/model'
+import { type Actor, type Command, domainErrorText, type MetadataEvent } from '@warren/model'
 import type { StandbyStatus } from './interfaces/status.ts'
 import { standbyAlarms, withKnownCause } from './lag/lag-causes.ts'
 import { LagWriter, readStoredLag, type StoredLag } from './lag/lag-file.ts'
@@ -146,12 +146,15 @@ export class Standby {
    * Begins a switchover, from a node of either site. It continues without the caller, who polls `outcome` on the
    * `Standby` of whichever application is running, or `switchoverOutcome`: every node restarts when it finishes.
    */
-  async switchOver({ isForced = false }: SwitchoverOptions = {}): Promise<Result<SwitchoverAttempt, SwitchoverError>> {
+  async switchOver(
+    { isForced = false }: SwitchoverOptions = {},
+    actor?: Actor,
+  ): Promise<Result<SwitchoverAttempt, SwitchoverError>> {
     const { to, refusals } = await this.#planner.plan(isForced)
     const [refusal] = refusals
     if (refusal !== undefined || to === undefined) return fail(refusal ?? { kind: 'noStandby' })
 
-    const proposed = await this.#propose({ kind: 'beginSwitchover', isForced })
+    const proposed = await this.#propose({ kind: 'beginSwitchover', isForced }, actor)
     if (!proposed.ok) return proposed
 
     // The response can be so late that the attempt has already ended. It has finished if it was not cancelled.
@@ -164,18 +167,23 @@ export class Standby {
   }
 
   /** Cancels the switchover that is in progress. The primary site then serves clients again. */
-  async cancelSwitchover(): Promise<Result<undefined, SwitchoverError>> {
+  async cancelSwitchover(actor?: Actor): Promise<Result<undefined, SwitchoverError>> {
     const { cluster } = this.#options
     const { switchover, primary } = cluster.current.sites
     if (switchover === undefined) return fail({ kind: 'notInProgress' })
 
     const { begunAt } = switchover
-    const proposed = await this.#propose({ kind: 'advanceSwitchover', begunAt, step: 'cancel', reason: 'operator' })
+    const proposed = await this.#propose(
+      { kind: 'advanceSwitchover', begunAt, step: 'cancel', reason: 'operator' },
+      actor,
+    )
     return cluster.current.sites.primary === primary ? proposed : fail({ kind: 'alreadyFinished' })
   }
 
-  async #propose(command: Command): Promise<Result<undefined, SwitchoverError>> {
-    const outcome = await new Promise<ProposeOutcome>((resolve) => this.#options.cluster.propose(command, resolve))
+  async #propose(command: Command, actor: Actor | undefined): Promise<Result<undefined, SwitchoverError>> {
+    const outcome = await new Promise<ProposeOutcome>((resolve) =>
+      this.#options.cluster.propose(command, resolve, { actor }),
+    )
     if (outcome.ok) return ok(undefined)
 
     const { error } = outcome

@@ -33,7 +33,6 @@ import {
   type Origin,
   proposerName,
   type StartLineage,
-  validateCommand,
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../interfaces/control.ts'
@@ -202,7 +201,7 @@ export class MetadataReplica {
       this.#failSoon(done, STOPPING_TEXT)
       return
     }
-    const valid = validateCommand(given)
+    const valid = this.metadata.validator.validate(given)
     if (!valid.ok) {
       this.#options.timers.soon(() => done(valid))
       return
@@ -238,13 +237,18 @@ export class MetadataReplica {
    * Proposes a configuration change with its command, on the leader only. Returns false, and never calls `done`, if
    * Raft cannot accept the change now.
    */
-  proposeConfiguration(change: ConfigurationChange, command: Command, done: ProposeDone): boolean {
+  proposeConfiguration(
+    change: ConfigurationChange,
+    command: Command,
+    done: ProposeDone,
+    initiator?: Initiator,
+  ): boolean {
     const { clock, settings } = this.#options
     // The caller decided on the applied members, which are outdated until the previous change is applied.
     if (this.#isStopped || this.appliedIndex < this.node.configurationIndex) return false
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, done, true)
     if (pending === undefined) return false
-    pending.origin = this.#originOf()
+    pending.origin = this.#originOf(initiator)
     const appended = this.node.proposeConfiguration(change, encodeProposal(this.#book.proposalOf(pending)))
     if (appended.ok) pending.sentInTerm = appended.value.term
     else this.#book.forget(pending)

@@ -3,7 +3,7 @@
  */
 
 import { fail, type Lineage, type NodeId, ok, type Result } from '@warren/kernel'
-import { FEATURE_FLAG_NAMES } from '@warren/model'
+import { type Actor, FEATURE_FLAG_NAMES } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { AskError, ControlLanes, DuplicateRefusal, Peer, PeerAddress } from '../interfaces/control.ts'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
@@ -47,12 +47,13 @@ export function joinCluster(
     readonly asId?: NodeId | undefined
     /** If `id` is given, only that node may answer. Another node may have its address by now. */
     readonly seed: PeerAddress & { readonly id?: NodeId }
+    readonly actor?: Actor | undefined
   },
   done: (joined: Result<Joined, JoinError>) => void,
 ): void {
   const { id, name, role, host, clusterPort, site, firstNode, featureFlags = FEATURE_FLAG_NAMES } = options.self
   const where = { host, clusterPort, featureFlags, site, firstNode }
-  const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where }
+  const question: JoinQuestion = { id, formerId: options.formerId, name, role, ...where, actor: options.actor }
   const request = { ...nonMemberQuestion(JOIN, question), expectedId: options.seed.id, asId: options.asId }
   options.lanes.ask(options.seed, request, (response) => {
     if (!response.ok) return done(response)
@@ -82,13 +83,14 @@ export type LeaveError =
  * it comes from a former member that was reset and still has its old address.
  */
 export function leaveCluster(
-  options: Pick<LeaveQuestion, 'id' | 'willRejoin'> & {
+  options: Pick<LeaveQuestion, 'id' | 'willRejoin' | 'actor'> & {
     readonly lanes: Pick<ControlLanes, 'ask'>
     readonly contacts: readonly Peer[]
   },
   done: (left: Result<undefined, LeaveError>) => void,
 ): void {
-  const question: LeaveQuestion = { id: options.id, isForget: false, ...(options.willRejoin && { willRejoin: true }) }
+  const { id, actor, willRejoin } = options
+  const question: LeaveQuestion = { id, isForget: false, actor, ...(willRejoin && { willRejoin }) }
   const contacts = options.contacts.filter((contact) => contact.id !== options.id)
   const askFrom = (i: number, text: string): void => {
     const contact = contacts[i]
@@ -155,8 +157,9 @@ export function forgetMember(
   host: { readonly self: { readonly id: NodeId }; readonly node: RaftNode; readonly requests: PeerRequests },
   id: NodeId,
   done: (forgotten: Result<undefined, ForgetError>) => void,
+  actor?: Actor,
 ): void {
-  const question: LeaveQuestion = { id, isForget: true }
+  const question: LeaveQuestion = { id, isForget: true, actor }
   // The request goes to this node's own coordinator, which forwards it to the leader.
   askPeer(host.requests, host.self.id, LEAVE, question, (answer) => {
     if (!answer.ok) return done(fail({ kind: 'unavailable', text: answer.error.text }))

@@ -17,12 +17,13 @@ import {
   mayMemberReturn,
   missingFeatureFlags,
   namedNodes,
+  parseActor,
   possibleSplitRecord,
   wasReplaced,
 } from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
-import type { RequestDone } from '../interfaces/metadata-access.ts'
+import type { ProposeDone, RequestDone } from '../interfaces/metadata-access.ts'
 import {
   JOIN,
   JOIN_NAMES,
@@ -166,14 +167,16 @@ export class MembershipCoordinator {
       const siteRefusal = checkSite(metadata, command)
       if (siteRefusal !== undefined) return this.#reply<JoinAnswer>(answer, { kind: 'refused', refusal: siteRefusal })
 
-      const isAppended = this.#host.proposeConfiguration({ kind: 'addLearner', peer: id }, command, (outcome) => {
+      const proposed: ProposeDone = (outcome) => {
         if (!outcome.ok) {
           unavailable(answer, outcome.error.kind)
           return
         }
         this.#host.log.info('node joined the cluster', { node: name, id, role, ...named })
         this.#reply<JoinAnswer>(answer, { kind: 'joined', ...this.#joinDetails(id) })
-      })
+      }
+      const initiator = { actor: parseActor(question.actor) }
+      const isAppended = this.#host.proposeConfiguration({ kind: 'addLearner', peer: id }, command, proposed, initiator)
       return isAppended ? 'done' : 'again'
     })
   }
@@ -211,6 +214,7 @@ export class MembershipCoordinator {
         replacing.isPending = false
         if (outcome.ok) log.warn(REPLACED_TEXT, { node: name, id, emptiedQueues, help: REPLACED_HELP })
       },
+      { actor: parseActor(question.actor) },
     )
     return 'again'
   }
@@ -266,6 +270,7 @@ export class MembershipCoordinator {
           if (next === id) this.#reply<LeaveAnswer>(answer, { kind: 'left' })
           else this.#leave(question, answer)
         },
+        { actor: parseActor(question.actor) },
       )
       return isAppended ? 'done' : 'again'
     })

@@ -1,8 +1,9 @@
+import { actorOf } from '@warren/model'
 import { expect, test } from 'vitest'
 import { addVhost, TestCluster, type TestNode } from '../../test-support/test-cluster.ts'
 import { REJOIN } from '../protocol/partition-messages.ts'
 import { encodeJson } from '../protocol/request-type.ts'
-import { askMembers } from './membership-client.ts'
+import { askMembers, joinCluster } from './membership-client.ts'
 
 type Pair = readonly [TestNode, TestNode]
 type Three = readonly [TestNode, TestNode, TestNode]
@@ -142,6 +143,29 @@ test('a forgotten node that starts again is told so', () => {
   expect(started()).toMatchObject({ ok: false, error: { kind: 'inconsistentCluster' } })
   cluster.run(5000)
   expect(a.commit(addVhost('undisturbed')).ok).toBe(true)
+})
+
+test.each([
+  ['names the operator', actorOf({ user: 'ann', protocol: 'http' }), 'ann'],
+  ['ignores a malformed operator', { user: 7 }, undefined],
+])('the history of a join and of a removal %s', (_, actor, user) => {
+  const cluster = new TestCluster()
+  const [a, b, c] = cluster.running('a', 'b', 'c') as Three
+  c.stop()
+  cluster.until(() => a.service.current.member(c.id)?.running === false, 'the others know')
+  b.service.forget(c.id, () => undefined, { actor })
+  cluster.until(() => a.service.current.member(c.id) === undefined, 'it is forgotten')
+  const self = { ...c.self, id: 'id-d', name: 'rabbit@d' }
+  const lanes = cluster.network.open(self, 9_999)
+  joinCluster({ lanes, self, formerId: 'id-former', seed: b.peer, actor }, () => undefined)
+  cluster.until(() => a.service.current.member(self.id) !== undefined, 'it has joined')
+
+  const userOf = (action, name) => {
+    const known = a.service.current.changes.all().find(({ entry }) => entry.action === action && entry.name === name)
+    return known === undefined ? 'no entry' : known.entry.actor?.user
+  }
+  expect(userOf('delete', 'rabbit@c')).toBe(user)
+  expect(userOf('create', 'rabbit@d')).toBe(user)
 })
 
 test('two disc nodes: when one is stopped the other decides alone, and it is a voter again after its start', () => {

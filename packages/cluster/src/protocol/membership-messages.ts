@@ -1,7 +1,7 @@
 /** Membership requests and responses. They are rare and small, so they are JSON in a control message's payload. */
 
 import type { Lineage, NodeId, NodeName } from '@warren/kernel'
-import { DEFAULT_SITE, type HistoryPoint, type MemberRole } from '@warren/model'
+import { type Actor, DEFAULT_SITE, type HistoryPoint, type MemberRole } from '@warren/model'
 import type { Peer } from '../interfaces/control.ts'
 import { jsonObject, type RequestType } from './request-type.ts'
 
@@ -21,6 +21,8 @@ export interface JoinQuestion {
   readonly site?: string | undefined
   /** Set by an additional node of a node group. */
   readonly firstNode?: NodeName | undefined
+  /** The operator, for the history of changes. The leader checks it with `parseActor`, and one of 0.7.0 ignores it. */
+  readonly actor?: Actor | undefined
 }
 export type JoinAnswer =
   /** `lineage` is the lineage to follow. */
@@ -39,6 +41,8 @@ export interface LeaveQuestion {
   readonly isForget: boolean
   /** The node joins again under its name, and then gets its replicas back. A leader of 0.7.0 ignores this. */
   readonly willRejoin?: true
+  /** As in `JoinQuestion`. */
+  readonly actor?: Actor | undefined
 }
 export type LeaveAnswer =
   | { readonly kind: 'left' }

@@ -99,6 +99,7 @@ function declaredEndpoint(
     status: [route.responds === undefined ? 204 : 200],
     hasDryRun: action.dryRun !== undefined,
     query: { ...listQuery(route), ...query },
+    ...(route.withoutVhost !== undefined && { withoutVhost: route.withoutVhost }),
     ...(inBody.length > 0 && { body: route.body?.schema ?? fields }),
   })
 }

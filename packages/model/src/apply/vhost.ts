@@ -42,7 +42,7 @@ export function decideDeleteVhost(state: MetadataState, command: DeleteVhost): D
   const topology = state.vhosts.get(command.name)
   if (topology === undefined) return refuse({ kind: 'noSuchVhost', vhost: command.name })
   return change((target) => {
-    const queues = [...topology.queues.keys()]
+    const queues = Array.from(topology.queues.values(), ({ record }) => record)
     target.emptyVhost(topology)
     for (const permission of state.permissions.values()) {
       if (permission.vhost === command.name) target.removePermission(permission)

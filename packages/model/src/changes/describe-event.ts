@@ -16,11 +16,18 @@ import {
 } from '../schema/change-entry.ts'
 import type { Command, Proposal } from '../schema/command.ts'
 import type { MetadataEvent } from '../schema/metadata-event.ts'
-import { roleOf, SERVER_NAMED_PREFIX } from '../schema/names.ts'
+import { roleOf } from '../schema/names.ts'
 import type { BindingRecord, MemberRecord, PolicyRecord, QueueRecord } from '../schema/record.ts'
 import { parseProposer } from '../state/proposer-sessions.ts'
 import { hasSameOldPassword } from '../users/old-password.ts'
-import { bindingSubject, type ObjectLookup, parameterSubject, QUEUE_CHANGES, queueSubject } from './subjects.ts'
+import {
+  bindingSubject,
+  isTemporaryQueue,
+  type ObjectLookup,
+  parameterSubject,
+  QUEUE_CHANGES,
+  queueSubject,
+} from './subjects.ts'
 
 /** The metadata after the command. */
 export interface ChangedMetadata extends ObjectLookup {
@@ -144,14 +151,18 @@ function isOfCleanSessions({ destination }: BindingRecord): boolean {
   return destination.name.startsWith(MQTT_NODE_PREFIX)
 }
 
-function deletedVhost({ vhost: { name: vhost }, queues }: Event<'vhostDeleted'>): Subjects {
-  const subjects: ChangeSubject[] = []
-  for (const name of queues) {
-    if (subjects.length === DEPENDENTS_MAX) break
-    if (!name.startsWith(SERVER_NAMED_PREFIX) && !roleOf(name).isInternal)
-      subjects.push({ action: 'delete', kind: 'queue', vhost, name })
+/** Lasting queues get their entries before temporary ones. */
+function deletedVhost({ vhost: { name }, records }: Event<'vhostDeleted'>): Subjects {
+  const lasting: ChangeSubject[] = []
+  const temporary: ChangeSubject[] = []
+  for (const queue of records) {
+    if (lasting.length === DEPENDENTS_MAX) break
+    if (roleOf(queue.name).isInternal || queue.name.startsWith(MQTT_NODE_PREFIX)) continue
+    const subjects = isTemporaryQueue(queue) ? temporary : lasting
+    if (subjects.length < DEPENDENTS_MAX) subjects.push(queueSubject('delete', queue, queue.settings.type))
   }
-  return [...subjects, { action: 'delete', kind: 'vhost', vhost: '', name: vhost, detail: `queues: ${queues.length}` }]
+  const queues = [...lasting, ...temporary].slice(0, DEPENDENTS_MAX)
+  return [...queues, { action: 'delete', kind: 'vhost', vhost: '', name, detail: `queues: ${records.length}` }]
 }
 
 function policySubject(event: string, { vhost, name, pattern, definition }: PolicyRecord): ChangeSubject {
@@ -224,8 +235,15 @@ function clusterSubject(event: MetadataEvent, command: Command, clusterName: str
       return cluster('renamed')
     case 'featureFlagEnabled':
       return cluster(`feature flag ${event.name} enabled`)
-    case 'sitesChanged':
-      return event.sites.primary === event.before.primary ? undefined : cluster(`primary site ${event.sites.primary}`)
+    case 'sitesChanged': {
+      const { sites, before } = event
+      if (sites.primary !== before.primary) return cluster(`primary site ${sites.primary}`)
+      // The cluster finishes a switchover by itself, so only these entries can name the operator.
+      if (command.kind === 'beginSwitchover') return cluster('switchover started')
+      return before.switchover !== undefined && sites.switchover === undefined
+        ? cluster('switchover cancelled')
+        : undefined
+    }
     default:
       return undefined
   }

@@ -12,6 +12,7 @@ import {
   setPermissions,
 } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
+import { addMember } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { actorOf, changeEntry, RECORDED_AT_ONCE_MAX } from '../schema/change-entry.ts'
 import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
@@ -200,4 +201,74 @@ test('nothing is recorded before the feature flag is enabled', () => {
   const { apply, entries } = setUp(FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.8.0'))
   apply(queueWith('q', {}))
   expect(entries()).toEqual([])
+})
+
+test('the old entries of a losing side do not displace the newest ones of a full section (CHANGES-5)', () => {
+  const { apply, entries } = setUp()
+  const purges = (prefix, count, fromMs) =>
+    Array.from({ length: count }, (_, at) => purge(`${prefix}${at}`, at, { atMs: fromMs + at }))
+  const lost = purges('lost', 3_990, 1).map((entry) => ({ ...entry, isOfLosingSide: true }))
+  for (const all of [purges('new', 20, 10_000), lost])
+    for (let at = 0; at < all.length; at += 100) apply(record(...all.slice(at, at + 100)))
+  const names = entries().map(({ name }) => name)
+  expect(names.filter((name) => name.startsWith('new'))).toHaveLength(20)
+  expect(names).toContain('lost3989')
+  expect(names).not.toContain('lost0')
+})
+
+test('a requested removal of durable messages outlasts temporary queues, and other removals of them do not', () => {
+  const { metadata, apply, entries, lines } = setUp()
+  const expiring = (name) => queueWith(name, { 'x-expires': 60_000 })
+  for (const name of ['counted', 'counted-later', 'empty', 'expired']) apply(expiring(name))
+  apply(exclusive('reply'))
+  apply(deleteQueue('counted'), { actor: ANN, messages: 5 })
+  apply(deleteQueue('counted-later'))
+  apply(record({ ...entries().at(-1), messages: 5 }))
+  apply(deleteQueue('empty'), { actor: ANN, messages: 0 })
+  apply(deleteQueue('expired'), { cause: 'expired', messages: 5 })
+  apply({ ...deleteQueue('reply'), connection: 'owner' }, { actor: ANN, messages: 5 })
+  expect(lines().filter((line) => line === 'delete queue counted-later')).toHaveLength(1)
+  for (let i = 0; i < 1_100; i += 1) apply(exclusive(`t${i}`))
+  expect(lines().filter((line) => line.startsWith('delete'))).toEqual([
+    'delete queue counted',
+    'delete queue counted-later',
+  ])
+  expect(Metadata.restore(metadata.snapshot()).changes.all()).toEqual(metadata.changes.all())
+})
+
+test('a report that arrives after its vhost was recreated is marked, and a later one is not', () => {
+  const { metadata, apply, entries } = setUp()
+  for (const command of [addVhost('v'), { kind: 'deleteVhost', name: 'v' }, addVhost('v')]) apply(command)
+  const atMs = metadata.appliedIndex
+  apply(record({ ...purge('late', 1), vhost: 'v' }, { ...purge('current', 2, { atMs }), vhost: 'v' }))
+  expect(entries().slice(-2)).toMatchObject([{ isOfDeletedVhost: true }, { isOfDeletedVhost: false }])
+})
+
+test('the lasting queues of a deleted vhost get their entries first, and the others stay temporary', () => {
+  const { apply, entries } = setUp()
+  apply(addVhost('v'))
+  for (let i = 0; i < 120; i += 1) apply({ ...exclusive(`t${i}`), vhost: 'v' })
+  apply({ ...queueWith('orders', {}), vhost: 'v' })
+  apply({ kind: 'deleteVhost', name: 'v' })
+  const deleted = entries().filter(({ cause }) => cause === 'vhost_deleted')
+  expect(deleted).toHaveLength(100)
+  expect(deleted.filter(({ isTemporary }) => !isTemporary).map(({ name }) => name)).toEqual(['orders'])
+})
+
+test('a command that is evaluated and then proposed is validated once', () => {
+  const { validator } = setUp().metadata
+  const command = queueWith('q', {})
+  expect(validator.validate(command)).toBe(validator.validate(command))
+  expect(validator.validate({ ...command, name: 7 }).ok).toBe(false)
+})
+
+test('the start and the cancellation of a switchover name the operator', () => {
+  const { metadata, apply, entries } = setUp()
+  apply({ ...addMember('wren-id'), site: 'west', featureFlags: FEATURE_FLAG_NAMES })
+  apply({ kind: 'beginSwitchover' })
+  apply({ kind: 'advanceSwitchover', begunAt: metadata.sites.switchover.begunAt, step: 'cancel' })
+  expect(entries().filter(({ kind }) => kind === 'cluster')).toMatchObject([
+    { detail: 'switchover started', actor: ANN },
+    { detail: 'switchover cancelled', actor: ANN },
+  ])
 })

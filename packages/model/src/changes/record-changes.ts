@@ -26,8 +26,11 @@ export function recordEvents(
 
 export function decideRecordChanges(state: MetadataState, { entries }: RecordChanges): Decision {
   return change(({ index }) => {
+    const deletedAtMs = state.changes.vhostDeletionTimes()
     for (const entry of entries) {
-      const isLate = entry.vhost !== '' && !state.vhosts.has(entry.vhost as VhostName) // Only looked up.
+      // A report can be so late that another vhost has the name by now.
+      const wasDeleted = entry.atMs < (deletedAtMs.get(entry.vhost) ?? Number.NEGATIVE_INFINITY)
+      const isLate = entry.vhost !== '' && (wasDeleted || !state.vhosts.has(entry.vhost as VhostName)) // Only looked up.
       state.changes.addOnce(isLate ? { ...entry, isOfDeletedVhost: true } : entry, index)
     }
   })

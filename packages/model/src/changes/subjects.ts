@@ -41,7 +41,9 @@ export function isTemporaryQueue(queue: QueueRecord): boolean {
 }
 
 export function queueSubject(action: ChangeAction, queue: QueueRecord, detail?: string): ChangeSubject {
-  return { action, kind: 'queue', vhost: queue.vhost, name: queue.name, detail, isTemporary: isTemporaryQueue(queue) }
+  const { vhost, name } = queue
+  const isDurable = queue.durable && queue.exclusiveOwner === undefined
+  return { action, kind: 'queue', vhost, name, detail, isTemporary: isTemporaryQueue(queue), isDurable }
 }
 
 export function bindingSubject(

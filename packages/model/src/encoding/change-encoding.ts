@@ -46,7 +46,7 @@ export function decodeInitiator(bytes: Uint8Array): Initiator | undefined {
 
 export function writeChange(entry: ChangeEntry, index = 0): Written<'ChangeEntry'> {
   const { node, serial, action, kind, vhost, name, related = null, detail = null, error = null } = entry
-  const { isTemporary = false, isOfDeletedVhost = false } = entry
+  const { isTemporary = false, isDurable = false, isOfDeletedVhost = false, isOfLosingSide = false } = entry
   const origin = writeOrigin(entry)
   return {
     origin,
@@ -60,7 +60,9 @@ export function writeChange(entry: ChangeEntry, index = 0): Written<'ChangeEntry
     detail,
     error,
     isTemporary,
+    isDurable,
     isOfDeletedVhost,
+    isOfLosingSide,
     index,
   }
 }
@@ -79,10 +81,12 @@ export function readChange(message: Read<'ChangeEntry'>): ChangeEntry {
     related: message.related ?? undefined,
     detail: message.detail ?? undefined,
     isTemporary: message.isTemporary,
+    isDurable: message.isDurable,
     actor,
     cause,
     messages,
     error: message.error ?? undefined,
     isOfDeletedVhost: message.isOfDeletedVhost,
+    isOfLosingSide: message.isOfLosingSide,
   }
 }

@@ -81,6 +81,8 @@ export interface ChangeSubject {
   readonly related?: string | undefined
   readonly detail?: string | undefined
   readonly isTemporary?: boolean | undefined
+  /** True for a queue whose messages outlive a connection and a restart, even if the queue is temporary. */
+  readonly isDurable?: boolean | undefined
 }
 
 export interface ChangeEntry extends ChangeSubject, Origin {
@@ -92,6 +94,8 @@ export interface ChangeEntry extends ChangeSubject, Origin {
   readonly error?: string | undefined
   /** Only administrators see such an entry, because a later vhost of the same name may have other users. */
   readonly isOfDeletedVhost?: boolean | undefined
+  /** The change was made on the losing side of a partition, so the merge may have discarded it. */
+  readonly isOfLosingSide?: boolean | undefined
 }
 
 /** Adds the changes that are not commands to the history: purges, refused requests, and those of a lost lineage. */
@@ -125,11 +129,18 @@ export function actorOf({ user, protocol, address = '', connection = '', client 
   } as Actor
 }
 
+/** For an actor in another node's JSON request. Undefined if it is malformed, because the request is valid without it. */
+export function parseActor(json: unknown): Actor | undefined {
+  const { user, protocol, address, connection, client } = (json ?? {}) as ActorFields // Checked below.
+  const isValid = [user, protocol, address, connection, client].every((text) => typeof text === 'string')
+  return isValid ? actorOf({ user, protocol, address, connection, client }) : undefined
+}
+
 type ActorInput = Pick<ActorFields, 'user' | 'protocol'> & Partial<ActorFields>
 
 /** Every entry is made here, so that all its texts are bounded and redacted. */
 export function changeEntry(
-  { action, kind, vhost, name, related, detail, isTemporary }: ChangeSubject,
+  { action, kind, vhost, name, related, detail, isTemporary, isDurable }: ChangeSubject,
   { atMs, actor, cause, messages }: Origin,
   { node, serial, error }: Pick<ChangeEntry, 'node' | 'serial' | 'error'>,
 ): ChangeEntry {
@@ -144,11 +155,13 @@ export function changeEntry(
     related: related ? recordedText(related) : undefined,
     detail: detail ? recordedText(detail) : undefined,
     isTemporary: isTemporary === true,
+    isDurable: isDurable === true,
     actor,
     cause,
     messages,
     error,
     isOfDeletedVhost: false,
+    isOfLosingSide: false,
   }
 }
 
@@ -166,6 +179,8 @@ export type ChangeFacts = {
   /** `unknown` after a timeout. If the change was made, it also has an entry with `ok`. */
   readonly outcome: 'ok' | 'refused' | 'unknown'
   readonly error: string | null
+  /** The outcome is that on the losing side of a partition. The merge may have discarded the change. */
+  readonly losing_side: boolean
   /** Set for an automatic change. The user is then the one whose request or connection led to it. */
   readonly cause: string | null
   /** The number of messages that were removed. */
@@ -191,6 +206,7 @@ export function changeFacts(entry: ChangeEntry): ChangeFacts {
     temporary: entry.isTemporary === true,
     outcome: error === undefined ? 'ok' : failure,
     error: error ?? null,
+    losing_side: entry.isOfLosingSide === true,
     cause: entry.cause ?? null,
     messages: entry.messages ?? null,
     user: actor?.user || null,

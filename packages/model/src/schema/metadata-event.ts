@@ -37,7 +37,12 @@ export type MetadataEvent =
   | { readonly kind: 'unbound'; readonly bindings: readonly BindingRecord[] }
   | { readonly kind: 'vhostAdded'; readonly vhost: VhostRecord }
   /** The vhost's exchanges, queues and bindings are deleted too, without events of their own. */
-  | { readonly kind: 'vhostDeleted'; readonly vhost: VhostRecord; readonly queues: readonly QueueName[] }
+  | {
+      readonly kind: 'vhostDeleted'
+      readonly vhost: VhostRecord
+      readonly queues: readonly QueueName[]
+      readonly records: readonly QueueRecord[]
+    }
   | { readonly kind: 'userAdded'; readonly user: UserRecord }
   | { readonly kind: 'userChanged'; readonly user: UserRecord; readonly before: UserRecord }
   | { readonly kind: 'userDeleted'; readonly user: UserRecord }

@@ -6,6 +6,7 @@
  * CHANGES-2 Each section has a limit in entries and bytes, and an entry displaces only entries of its own section.
  * CHANGES-3 A full section drops the oldest entries of the vhosts that have more than an equal share.
  * CHANGES-4 An entry that is reported again is stored once. It can only add its number of messages.
+ * CHANGES-5 An entry from the losing side of a partition is inserted by its time, so it displaces no newer entry first.
  */
 import type { ChangeEntry } from '../schema/change-entry.ts'
 
@@ -42,13 +43,34 @@ export class ChangeHistory {
     this.#sectionOf(entry).add({ entry, index, bytes: bytesOf(entry) })
   }
 
-  /** CHANGES-4. O(entries of the section). */
+  /** CHANGES-4. O(entries of two sections). */
   addOnce(entry: ChangeEntry, index: number): void {
-    const { changes } = this.#sectionOf(entry)
-    const at = changes.findLastIndex((known) => isSameChange(known.entry, entry))
-    const known = changes[at]
-    if (known === undefined) this.add(entry, index)
-    else changes[at] = { ...known, entry: { ...known.entry, messages: known.entry.messages ?? entry.messages } }
+    // The number of messages can decide the section, and only one of the two reports may have it.
+    const candidates = [entry.messages, undefined, 1].map((messages) => this.#sectionOf({ ...entry, messages }))
+    for (const section of new Set(candidates)) {
+      const at = section.changes.findLastIndex((stored) => isSameChange(stored.entry, entry))
+      const known = section.changes[at]
+      if (known === undefined) continue
+
+      const counted = { ...known, entry: { ...known.entry, messages: known.entry.messages ?? entry.messages } }
+      const target = this.#sectionOf(counted.entry)
+      if (target === section) section.changes[at] = counted
+      else {
+        section.remove(at)
+        target.add(counted)
+      }
+      return
+    }
+
+    const change = { entry, index, bytes: bytesOf(entry) }
+    if (entry.isOfLosingSide === true) this.#sectionOf(entry).insertByTime(change)
+    else this.#sectionOf(entry).add(change)
+  }
+
+  /** The time of the last recorded deletion of each vhost. O(removals). */
+  vhostDeletionTimes(): ReadonlyMap<string, number> {
+    const deletions = this.#sections.removals.changes.filter(({ entry }) => isVhostDeletion(entry))
+    return new Map(deletions.map(({ entry }) => [entry.name, entry.atMs]))
   }
 
   /** O(entries). */
@@ -61,15 +83,21 @@ export class ChangeHistory {
   }
 
   /** Deletions and purges have their own section, so that an import of many definitions does not displace them. */
-  #sectionOf({ error, isTemporary, action, kind, messages }: ChangeEntry): Section {
+  #sectionOf({ error, isTemporary, isDurable, action, kind, cause, messages }: ChangeEntry): Section {
     const sections = this.#sections
     if (error !== undefined) return sections.failures
+    // A persistent MQTT session, or a durable queue with an expiry, is temporary although its messages are not.
+    if (isDurable === true && cause === undefined && (messages ?? 0) > 0) return sections.removals
     // Some applications purge an empty queue in a loop.
     if (isTemporary === true || (action === 'purge' && messages === 0)) return sections.temporary
     // Applications that route by bindings remove them as often as they add them.
     const isRemoval = action === 'purge' || (action === 'delete' && kind !== 'binding')
     return isRemoval ? sections.removals : sections.others
   }
+}
+
+export function isVhostDeletion({ action, kind, error }: ChangeEntry): boolean {
+  return action === 'delete' && kind === 'vhost' && error === undefined
 }
 
 class Section {
@@ -83,11 +111,35 @@ class Section {
 
   add(change: StoredChange): void {
     this.changes.push(change)
-    this.#bytes += change.bytes
+    this.#grow(change.bytes)
+  }
+
+  /** CHANGES-5. Other entries are appended, so that a node with a slow clock does not lose its entries first. */
+  insertByTime(change: StoredChange): void {
+    const before = this.changes.findLastIndex(({ entry }) => entry.atMs <= change.entry.atMs)
+    this.changes.splice(before + 1, 0, change)
+    this.#grow(change.bytes)
+  }
+
+  remove(at: number): void {
+    for (const { bytes } of this.changes.splice(at, 1)) this.#bytes -= bytes
+  }
+
+  #grow(bytes: number): void {
+    this.#bytes += bytes
     if (this.#bytes > this.#bytesMax) this.#trim(this.#bytesMax * TRIMMED_PART)
   }
 
   #trim(targetBytes: number): void {
+    // Temporary queues cause a trim every few hundred commands, and they are usually in one vhost.
+    const firstVhost = this.changes[0]?.entry.vhost
+    if (this.changes.every(({ entry }) => entry.vhost === firstVhost)) {
+      let count = 0
+      for (; this.#bytes > targetBytes; count += 1) this.#bytes -= (this.changes[count] as StoredChange).bytes // Within bounds.
+      this.changes = this.changes.slice(count)
+      return
+    }
+
     const byVhost = new Map<string, number>()
     for (const { entry, bytes } of this.changes) byVhost.set(entry.vhost, (byVhost.get(entry.vhost) ?? 0) + bytes)
     const share = equalShare([...byVhost.values()], targetBytes)

@@ -1,6 +1,6 @@
 /** Writes the state. Each method makes one change, updates the derived tables and records the event. */
 
-import { assert, type NodeId, present, type QueueName, type VhostName } from '@warren/kernel'
+import { assert, type NodeId, present, type VhostName } from '@warren/kernel'
 import { type DeclaredExchange, exchangeRecord } from '../arguments/exchange-arguments.ts'
 import {
   bindingBytes,
@@ -96,15 +96,15 @@ export class Change {
     topology.exchanges.clear()
   }
 
-  /** `queues` are those that `emptyVhost` has dropped. */
-  removeVhost(topology: VhostTopology, queues: readonly QueueName[]): void {
+  /** `records` are the queues that `emptyVhost` has dropped. */
+  removeVhost(topology: VhostTopology, records: readonly QueueRecord[]): void {
     assert(topology.queues.size === 0 && topology.exchanges.size === 0, 'a deleted vhost is empty')
     const { name } = topology.record
     this.state.vhosts.delete(name)
     this.state.totals.add(name, -this.state.totals.bytesOf(name))
     this.state.totals.add(CLUSTER_WIDE, -vhostBytes(topology.record))
     this.state.permissionGeneration = this.index
-    this.#routed({ kind: 'vhostDeleted', vhost: topology.record, queues })
+    this.#routed({ kind: 'vhostDeleted', vhost: topology.record, queues: records.map((queue) => queue.name), records })
   }
 
   /** The new exchange follows the policy that matches its name. */

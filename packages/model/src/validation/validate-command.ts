@@ -27,6 +27,19 @@ export function validateCommand(given: Command): Result<Command, InvalidCommand>
   return problem === undefined ? decoded : fail(problem)
 }
 
+/**
+ * Remembers the last result, because a client's command is validated twice in a row: to evaluate it, and to propose it.
+ * Commands are immutable, so the same object has the same result (VALIDATE-2).
+ */
+export class CommandValidator {
+  #last: { readonly given: Command; readonly result: Result<Command, InvalidCommand> } | undefined = undefined
+
+  validate(given: Command): Result<Command, InvalidCommand> {
+    if (this.#last?.given !== given) this.#last = { given, result: validateCommand(given) }
+    return this.#last.result
+  }
+}
+
 function encodedAndDecoded(command: Command): Result<Command, InvalidCommand> {
   const refused = (problem: string) => fail<InvalidCommand>({ kind: 'invalidCommand', field: 'the request', problem })
   try {

@@ -40,6 +40,8 @@ const LIMIT_DEFAULT = 100
 const LIMIT_MAX = 10_000
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 const TIME_FORMS = 'an ISO 8601 time with an offset, such as 2026-01-31T12:00Z, or an age, such as 30m, 12h or 7d'
+const LOSING_SIDE_TEXT =
+  'some changes were made on the losing side of a partition and may have been discarded: see the column losing_side'
 const TOPOLOGY: readonly ObjectKind[] = ['queue', 'exchange', 'binding']
 const POLICIES: readonly ObjectKind[] = ['policy', 'operator_policy']
 
@@ -84,7 +86,7 @@ export const listChanges = defineAction({
       warnings: flag === undefined ? [] : [`no changes are recorded until the feature flag ${flag} is enabled`],
     })
   },
-  route: { at: 'GET /changes /changes/:vhost', section: 'Troubleshooting', responds: 'json' },
+  route: { at: 'GET /changes /changes/:vhost', section: 'Troubleshooting', responds: 'json', withoutVhost: 'runs' },
   commands: [
     {
       name: 'list_changes',
@@ -108,11 +110,12 @@ export const listChanges = defineAction({
         kind: 'list',
         preset: 'time action kind vhost name outcome cause messages user protocol address',
         columns:
-          'time node action kind vhost name related detail temporary outcome error cause cause_text messages user protocol address connection client',
+          'time node action kind vhost name related detail temporary outcome error losing_side cause cause_text messages user protocol address connection client',
         kinds: { time: 'time' },
         rows({ changes: rows, total, warnings }) {
           const more = `showing the newest ${rows.length} of ${total} changes: use --limit or a filter for the others`
-          return { rows, warnings: rows.length < total ? [...warnings, more] : warnings }
+          const notes = rows.some((row) => row.losing_side) ? [...warnings, LOSING_SIDE_TEXT] : warnings
+          return { rows, warnings: rows.length < total ? [...notes, more] : notes }
         },
       },
     },

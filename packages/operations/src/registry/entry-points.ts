@@ -33,6 +33,8 @@ export interface RouteDeclaration<InputField = string, ResultField = string, Inp
   readonly warns?: true
   /** Reports a missing object with RabbitMQ's plain "Not Found" instead of the action's text. */
   readonly hasPlainNotFound?: true
+  /** Also runs for a vhost that does not exist. */
+  readonly withoutVhost?: 'runs'
   /** Reports a `conflict` as a failed health check, with status 503. */
   readonly isHealthCheck?: true
   /** True for a result that is sent with status 409. */

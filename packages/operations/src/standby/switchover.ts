@@ -10,6 +10,7 @@ import {
   switchoverErrorText,
 } from '@warren/standby'
 import { z } from 'zod'
+import { currentActor } from '../node/current-actor.ts'
 import type { NodeControl, Place } from '../node/node-control.ts'
 import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { runOnNode } from '../registry/run-action.ts'
@@ -65,7 +66,7 @@ export const switchOver = defineAction({
     const { standby } = context.app
     if (isDryRun) return dryRun(await standby.planSwitchover({ isForced }))
 
-    const attempt = await standby.switchOver({ isForced })
+    const attempt = await standby.switchOver({ isForced }, currentActor())
     if (!attempt.ok) return refused('The switchover was not started', attempt.error)
     context.log?.warn('switchover requested by an operator', { to: attempt.value.to, isForced })
     return awaitOutcome(context, attempt.value)
@@ -107,7 +108,7 @@ async function cancelSwitchover({ app }: Place): Promise<Outcome<SwitchoverRepor
   const isMovingVotes = app.metadata.sites.switchover === undefined && app.hasStandbyVoters
   if (isMovingVotes) return refused('Nothing was cancelled', { kind: 'alreadyFinished' })
 
-  const cancelled = await app.standby.cancelSwitchover()
+  const cancelled = await app.standby.cancelSwitchover(currentActor())
   if (!cancelled.ok) return refused('Nothing was cancelled', cancelled.error)
 
   const { primary } = app.metadata.sites

@@ -58,9 +58,10 @@ export class AuditLog {
     this.#write({ event: 'command', ...outcome(reason), client, command, arguments: shown, ...options, ...place })
   }
 
-  readonly change = (entry: ChangeEntry): void => {
+  /** A count has its own event name, so that each change has one line with the name `change`. */
+  readonly change = (entry: ChangeEntry, isCount = false): void => {
     const known = Object.entries(changeFacts(entry)).filter(([, value]) => value !== null && value !== false)
-    this.#write({ event: 'change', ...Object.fromEntries(known) })
+    this.#write({ event: isCount ? 'messages_deleted' : 'change', ...Object.fromEntries(known) })
   }
 
   /** Resolves when every event so far is in the file. */

@@ -5,6 +5,7 @@
  * IMAGE-1 Standalone nodes from one machine image have the same id. Such a node is a member already only if the member
  * with its id also has its name, and no other process runs as that member.
  */
+
 import {
   type AskMembersError,
   askMembers,
@@ -29,6 +30,7 @@ import type {
   StartRefusal,
   UpdateContactsRefusal,
 } from '@warren/operations'
+import { currentActor } from '@warren/operations'
 import { type Identity, isBlank } from './identity-file.ts'
 import type { IdentityStore } from './identity-store.ts'
 
@@ -227,7 +229,7 @@ export class OwnMembership {
     if (contacts.length === 0) return ok(undefined)
     if (isOnlyDisc) return fail({ kind: 'onlyDiscNode' })
     const left = await new Promise<Result<undefined, LeaveError>>((resolve) => {
-      leaveCluster({ lanes: this.#ports.lanes, id, contacts, ...intent }, resolve)
+      leaveCluster({ lanes: this.#ports.lanes, id, contacts, actor: currentActor(), ...intent }, resolve)
     })
     if (left.ok) return ok(undefined)
     if (left.error.kind === 'noRunningClusterNodes') return fail({ kind: 'noRunningClusterNodes' })
@@ -238,7 +240,9 @@ export class OwnMembership {
 
   #askToJoin(next: Identity, formerId: NodeId, seed: PeerAddress, asId?: NodeId): Promise<Result<Joined, JoinError>> {
     const self = this.#ports.describe(next)
-    return new Promise((resolve) => joinCluster({ lanes: this.#ports.lanes, self, formerId, seed, asId }, resolve))
+    return new Promise((resolve) =>
+      joinCluster({ lanes: this.#ports.lanes, self, formerId, seed, asId, actor: currentActor() }, resolve),
+    )
   }
 
   /** IMAGE-1. The first request is made under the new id, because the seed may have the present one. */

@@ -474,7 +474,7 @@ export function membershipControl(service: MetadataService): MembershipControl {
       return service.current
     },
     barrier: () => new Promise((resolve) => service.barrier((error) => resolve(error ? fail(error) : ok(undefined)))),
-    forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve)),
+    forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve, { actor: currentActor() })),
   }
 }
 

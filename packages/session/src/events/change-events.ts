@@ -25,7 +25,7 @@ export function ownEventOf(entry: ChangeEntry): readonly [routingKey: string, he
 
 function routingKeyOf({ kind, action, error }: ChangeEntry): string {
   if (error !== undefined) return 'change.failed'
-  if (action === 'purge') return 'queue.purged'
+  if (action === 'purge') return `${kind}.purged`
   // `queue.deleted` has already been published, by a node that did not know the number of messages.
   if (kind === 'queue' && action === 'delete') return 'queue.messages.deleted'
   return `${kind}.${action === 'set' ? action : `${action}d`}`

@@ -1,4 +1,3 @@
-import { SILENT_LOG } from '@warren/kernel'
 import { changeFacts, FEATURE_FLAG_NAMES } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
@@ -6,21 +5,21 @@ import { ChangeReporter } from './change-reporter.ts'
 
 describe('a reporter', () => {
   function setUp(flags = FEATURE_FLAG_NAMES) {
-    const [proposals, timers, reported] = [[], [], []]
+    const [proposals, timers, reported, warnings] = [[], [], [], []]
     const reporter = new ChangeReporter({
       nodeName: 'rabbit@a',
       metadata: {
         current: { featureFlags: new Set(flags) },
         propose: ({ entries }, done) => proposals.push({ names: entries.map(({ name }) => name), done }),
       },
-      clock: { wallMs: () => 1 },
+      clock: { wallMs: () => 1, nowMs: () => 1 },
       timers: { after: (_ms, callback) => ({ cancel() {}, at: timers.push(callback) }) },
-      log: SILENT_LOG,
+      log: { warn: (text) => warnings.push(text) },
       reported: ({ name }) => reported.push(name),
     })
     const purge = (name, error?) =>
       reporter.report({ action: 'purge', kind: 'queue', vhost: '/', name }, { messages: 1 }, error)
-    return { reporter, purge, proposals, reported, passInterval: () => timers.shift()() }
+    return { reporter, purge, proposals, reported, warnings, passInterval: () => timers.shift()() }
   }
 
   test.each(['unavailable', 'diskFull'])('repeats a batch after %s, with the later purges (REPORT-2)', (kind) => {
@@ -42,6 +41,29 @@ describe('a reporter', () => {
     proposals[0].done({ ok: true })
     expect(proposals.map(({ names }) => names.length)).toEqual([100, 1])
     expect(reported, 'the audit log gets all').toHaveLength(5_001)
+  })
+
+  test.each([
+    ['refusals', 'accessRefused'],
+    ['purges', undefined],
+  ])('the %s of one vhost do not keep out those of another, and drops are logged (REPORT-4)', (_, error) => {
+    const { reporter, purge, proposals, warnings } = setUp()
+    for (let i = 0; i < 1_100; i += 1) purge('busy', error)
+    reporter.report({ action: 'purge', kind: 'queue', vhost: 'other', name: 'quiet' }, { messages: 1 }, error)
+    reporter.stop()
+    expect(proposals.flatMap(({ names }) => names)).toContain('quiet')
+    expect(warnings).toEqual([expect.stringContaining('history of changes is incomplete')])
+  })
+
+  test('sends the purge of a temporary queue at once, and the count of its automatic deletion later', () => {
+    const { reporter, proposals, passInterval } = setUp()
+    const queue = { kind: 'queue', vhost: '/', isTemporary: true }
+    reporter.report({ ...queue, action: 'purge', name: 'session' }, { messages: 1 })
+    proposals[0].done({ ok: true })
+    reporter.report({ ...queue, action: 'delete', name: 'reply' }, { messages: 1, cause: 'connection_closed' })
+    expect(proposals).toHaveLength(1)
+    passInterval()
+    expect(proposals.map(({ names }) => names)).toEqual([['session'], ['reply']])
   })
 
   test('proposes its waiting entries when it stops', () => {

@@ -6,6 +6,7 @@
  * REPORT-1 No request waits for its report, or fails because of it.
  * REPORT-2 A batch is proposed again until the cluster has recorded it. The history stores each entry once (CHANGES-4).
  * REPORT-3 Refusals and other minor entries cause at most one command in each interval, and displace no purge.
+ * REPORT-4 The entries of one vhost cannot keep out those of another, and dropped entries are logged.
  */
 import type { QueueDirectory } from '@warren/broker'
 import type { MetadataAccess, ProposeOutcome } from '@warren/cluster'
@@ -20,7 +21,15 @@ import {
   type MetadataEvent,
   type Proposal,
   RECORDED_AT_ONCE_MAX,
+  roleOf,
 } from '@warren/model'
+import { WaitingChanges } from './waiting-changes.ts'
+
+/**
+ * Receives every entry, also one that the history has to drop. With `isCount`, the entry repeats a deletion that its
+ * proposer has described, and adds the number of messages.
+ */
+export type NoteChange = (entry: ChangeEntry, isCount?: boolean) => void
 
 interface ChangeReporterOptions {
   readonly nodeName: string
@@ -29,24 +38,26 @@ interface ChangeReporterOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
-  /** Receives every entry, also one that the history has to drop. */
-  readonly reported: (entry: ChangeEntry) => void
+  readonly reported: NoteChange
 }
 
 /** The delay of minor entries, and of the next attempt after a failure. */
 const INTERVAL_MS = 1_000
-/** The purges that wait for a metadata quorum or for disk space. With the longest texts they take about 5 MB. */
+/** The removals of messages that wait for a metadata quorum or for disk space. With the longest texts they take about 5 MB. */
 const URGENT_MAX = 1_000
+/** A client can cause drops continuously, so their warning is not repeated sooner. */
+const WARNING_INTERVAL_MS = 60_000
 const RETRIED: readonly string[] = ['unavailable', 'outcomeUnknown', 'diskFull']
 
 export class ChangeReporter {
   readonly #options: ChangeReporterOptions
-  #urgent: ChangeEntry[] = []
-  #minor: ChangeEntry[] = []
+  readonly #urgent = new WaitingChanges(URGENT_MAX)
+  readonly #minor = new WaitingChanges(RECORDED_AT_ONCE_MAX)
   #serial = 0
   #state: 'idle' | 'proposing' | 'retrying' | 'stopped' = 'idle'
   #timer: Timer | undefined = undefined
-  #hasDropped = false
+  #droppedCount = 0
+  #warnedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(options: ChangeReporterOptions) {
     this.#options = options
@@ -69,14 +80,9 @@ export class ChangeReporter {
       if (event.kind === 'queueDeleted') {
         const messages = directory.messageCountOf(event.queue)
         if (messages === 0) continue
-        for (const entry of describeEvent(event, proposal, metadata.current)) this.#add({ ...entry, messages })
+        for (const entry of describeEvent(event, proposal, metadata.current)) this.#add({ ...entry, messages }, true)
       } else if (event.kind === 'vhostDeleted') {
-        const handles = directory.localHandles().filter(({ record }) => record.vhost === event.vhost.name)
-        const counts = new Map<string, number>(handles.map(({ record, messageCount }) => [record.name, messageCount]))
-        for (const entry of describeEvent(event, proposal, metadata.current)) {
-          const messages = entry.kind === 'queue' ? (counts.get(entry.name) ?? 0) : 0
-          if (messages > 0) this.#add({ ...entry, messages })
-        }
+        this.#countVhost(event.vhost.name, describeEvent(event, proposal, metadata.current), proposal.origin)
       }
     }
   }
@@ -85,7 +91,8 @@ export class ChangeReporter {
   stop(): void {
     this.#timer?.cancel()
     this.#state = 'stopped'
-    const waiting = [...this.#urgent.splice(0), ...this.#minor.splice(0)]
+    const waiting = [...this.#urgent.entries, ...this.#minor.entries]
+    for (const list of [this.#urgent, this.#minor]) list.remove(waiting)
     while (waiting.length > 0)
       this.#options.metadata.propose(
         { kind: 'recordChanges', entries: waiting.splice(0, RECORDED_AT_ONCE_MAX) },
@@ -93,22 +100,51 @@ export class ChangeReporter {
       )
   }
 
-  #add(entry: ChangeEntry): void {
-    const { metadata, log, reported } = this.#options
-    reported(entry)
+  /** Only some queues of a deleted vhost have entries. One more entry has the sum of this node's other queues. */
+  #countVhost(vhost: string, entries: readonly ChangeEntry[], { actor }: Initiator): void {
+    const byName = new Map(entries.filter(({ kind }) => kind === 'queue').map((entry) => [entry.name, entry]))
+    const others = { queues: 0, messages: 0 }
+    for (const { record, messageCount: messages } of this.#options.directory.localHandles()) {
+      if (record.vhost !== vhost || messages === 0 || roleOf(record.name).isInternal) continue
+      const entry = byName.get(record.name)
+      if (entry !== undefined) this.#add({ ...entry, messages }, true)
+      else {
+        others.queues += 1
+        others.messages += messages
+      }
+    }
+    if (others.queues === 0) return
+    const subject = { action: 'purge', kind: 'vhost', vhost: '', name: vhost } as const
+    const initiator = { actor, cause: 'vhost_deleted', messages: others.messages } as const
+    this.report({ ...subject, detail: `other queues with messages: ${others.queues}` }, initiator)
+  }
+
+  #add(entry: ChangeEntry, isCount = false): void {
+    const { metadata, reported } = this.#options
+    reported(entry, isCount)
     if (this.#state === 'stopped' || !hasCapability(metadata.current.featureFlags, 'changeHistory')) return
 
-    const isMinor = entry.error !== undefined || entry.isTemporary === true || entry.messages === 0
-    if (isMinor) {
-      if (this.#minor.length < RECORDED_AT_ONCE_MAX) this.#minor.push(entry)
-      this.#wakeLater()
-    } else if (this.#urgent.length < URGENT_MAX) {
-      this.#urgent.push(entry)
-      if (this.#state === 'idle') this.#propose()
-    } else if (!this.#hasDropped) {
-      this.#hasDropped = true
-      log.warn('history of changes is incomplete: too many purges are waiting to be recorded', { limit: URGENT_MAX })
-    }
+    const isMinor = entry.error !== undefined || entry.messages === 0
+    const dropped = (isMinor ? this.#minor : this.#urgent).add(entry)
+    if (dropped !== undefined) this.#warnOfDrop(dropped)
+    if (this.#state === 'idle' && this.#isBatchDue()) this.#propose()
+    else this.#wakeLater()
+  }
+
+  /** The counts of automatically deleted temporary queues wait for a batch, or each would cost a second command. */
+  #isBatchDue(): boolean {
+    const { entries } = this.#urgent
+    if (entries.length >= RECORDED_AT_ONCE_MAX) return true
+    return entries.some(({ isTemporary, cause }) => isTemporary !== true || cause === undefined)
+  }
+
+  #warnOfDrop({ vhost, action, error }: ChangeEntry): void {
+    const { clock, log } = this.#options
+    this.#droppedCount += 1
+    if (clock.nowMs() - this.#warnedAtMs < WARNING_INTERVAL_MS) return
+    this.#warnedAtMs = clock.nowMs()
+    const fields = { vhost, action, error, droppedSinceStart: this.#droppedCount }
+    log.warn('history of changes is incomplete: too many entries are waiting to be recorded', fields)
   }
 
   #wakeLater(): void {
@@ -121,16 +157,14 @@ export class ChangeReporter {
 
   /** The entries stay in their lists until they are recorded, so the limits include the batch in flight. */
   #propose(): void {
-    const urgent = this.#urgent.slice(0, RECORDED_AT_ONCE_MAX)
-    const minor = this.#minor.slice(0, RECORDED_AT_ONCE_MAX - urgent.length)
-    this.#state = urgent.length + minor.length === 0 ? 'idle' : 'proposing'
+    const urgent = this.#urgent.entries.slice(0, RECORDED_AT_ONCE_MAX)
+    const entries = [...urgent, ...this.#minor.entries.slice(0, RECORDED_AT_ONCE_MAX - urgent.length)]
+    this.#state = entries.length === 0 ? 'idle' : 'proposing'
     if (this.#state === 'idle') return
-    this.#options.metadata.propose({ kind: 'recordChanges', entries: [...urgent, ...minor] }, (outcome) =>
-      this.#proposed(outcome, urgent.length, minor.length),
-    )
+    this.#options.metadata.propose({ kind: 'recordChanges', entries }, (outcome) => this.#proposed(outcome, entries))
   }
 
-  #proposed(outcome: ProposeOutcome, urgentCount: number, minorCount: number): void {
+  #proposed(outcome: ProposeOutcome, entries: readonly ChangeEntry[]): void {
     if (this.#state === 'stopped') return
     if (!outcome.ok && RETRIED.includes(outcome.error.kind)) {
       this.#state = 'retrying'
@@ -139,11 +173,10 @@ export class ChangeReporter {
     }
 
     if (!outcome.ok) this.#options.log.warn('changes not recorded in the history', { reason: outcome.error.kind })
-    this.#urgent = this.#urgent.slice(urgentCount)
-    this.#minor = this.#minor.slice(minorCount)
-    this.#hasDropped = false
+    this.#urgent.remove(entries)
+    this.#minor.remove(entries)
     this.#state = 'idle'
-    if (this.#urgent.length > 0) this.#propose()
-    if (this.#minor.length > 0) this.#wakeLater()
+    if (this.#isBatchDue()) this.#propose()
+    if (this.#urgent.entries.length + this.#minor.entries.length > 0) this.#wakeLater()
   }
 }

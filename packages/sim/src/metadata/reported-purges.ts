@@ -35,7 +35,9 @@ export class ReportedPurges {
   start(): void {
     if (this.#isOver) return
     this.#noteRecorded()
-    const node = this.#world.pick(this.#members().filter((each) => each.takesClients && !each.process.isStopped))
+    // The nodes take turns, so that this choice takes no number from the generator of the workload and its faults.
+    const serving = this.#members().filter((each) => each.takesClients && !each.process.isStopped)
+    const node = serving[this.#purges.length % serving.length]
     const broker = node?.node.application?.broker
     if (node !== undefined && broker !== undefined) {
       const name = `purged-${this.#purges.length}`

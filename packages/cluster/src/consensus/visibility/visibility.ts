@@ -89,6 +89,7 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'reserveIndexes',
   'yieldReplica',
   'startLineage',
+  'recordChanges',
 ])
 
 export class Visibility {

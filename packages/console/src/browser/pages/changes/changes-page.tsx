@@ -47,10 +47,11 @@ const COLUMNS: readonly Column<ChangeRow>[] = [
     id: 'action',
     title: 'Change',
     isMain: true,
-    cell: ({ action, kind, outcome, error, cause, cause_text: causeText }) => (
+    cell: ({ action, kind, outcome, error, cause, cause_text: causeText, losing_side: isOfLosingSide }) => (
       <>
         {action} {KINDS[kind]}{' '}
         {outcome === 'ok' ? null : <Tag text={`${outcome}: ${error}`} tone={outcome === 'refused' ? 'bad' : 'fair'} />}
+        {isOfLosingSide ? <div class="quiet">on the losing side of a partition: may have been discarded</div> : null}
         {cause === null ? null : <div class="quiet">because {causeText ?? cause}</div>}
       </>
     ),

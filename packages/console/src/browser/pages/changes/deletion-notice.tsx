@@ -9,11 +9,12 @@ import { apiPath, withQuery } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
 import { counted } from '../../text/amounts.ts'
+import { lastDeletion } from './last-deletion.ts'
 
 /** Shows nothing if the history has no deletion of the queue. */
 export function DeletionNotice({ vhost, name }: ObjectName): JSX.Element | null {
-  const query = { kind: 'queue', name, action: 'delete', outcome: 'ok', limit: '1' }
-  const [deletion] = useLive<ChangeReport>(withQuery(apiPath('changes', vhost), query)).value?.changes ?? []
+  const query = { kind: 'queue', name, action: 'delete', outcome: 'ok', limit: '2' }
+  const deletion = lastDeletion(useLive<ChangeReport>(withQuery(apiPath('changes', vhost), query)).value?.changes ?? [])
   if (deletion === undefined) return null
   return (
     <Notice tone="plain" title="This queue was deleted.">
