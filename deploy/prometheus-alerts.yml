@@ -164,6 +164,21 @@ groups:
         annotations:
           summary: 'Dead-lettered or transactional messages cannot reach their queues'
           runbook: packages/docs/alerts.md#brokerroutingblocked
+      # These two findings last for five minutes after the last message, so a single one fires the alert.
+      - alert: BrokerQueueDiscarding
+        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="messages_discarded", severity="warning"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A queue discards messages'
+          runbook: packages/docs/alerts.md#brokerqueuediscarding
+      - alert: BrokerDeadLettersGrowing
+        expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="dead_letters_growing", severity="warning"}) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Dead-letter queues that grow and are not consumed: {{ $value }}'
+          runbook: packages/docs/alerts.md#brokerdeadlettersgrowing
       - alert: BrokerQueuePaused
         expr: max without(instance, pod, type, code, severity) (rabbitmq_cluster_findings{type="paused", severity="warning"}) > 0
         for: 1h

@@ -21,6 +21,7 @@ const PAGES: Readonly<Record<string, string>> = {
   'connections/{client}': 'web-shop',
   applications: 'Applications',
   refusals: 'Nacks, drops and disconnects',
+  'find-message': 'Find a message',
   channels: 'Channels',
   'channels/{client}%20(1)': '(1)',
   consumers: 'Consumers',

@@ -102,4 +102,9 @@ test('nacks cross between this version and the previous release, with their caus
 
   const listed = await current.mustCtl('-s', 'list_refusals', 'outcome', 'cause', 'queue')
   expect(listed.trim().split('\n').sort()).toEqual(['nacked\tmaxLength\ton-current', 'nacked\tmaxLength\ton-released'])
+
+  const { exitCode, stderr } = await current.ctl('find_message', '--message-id', 'any')
+  expect(exitCode).toBe(0)
+  expect(stderr).toContain(`skipped queue 'on-released': node ${released.name} runs an older version`)
+  expect(stderr).not.toContain('on-current')
 })

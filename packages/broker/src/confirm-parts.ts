@@ -1,4 +1,4 @@
-import type { Cause, Refusals, RefusedClient, RefusedQueue } from '@warren/kernel'
+import type { Cause, Refusals, RefusedClient, RefusedMessage, RefusedQueue } from '@warren/kernel'
 
 /** Why a part of a publish has failed. */
 export interface PartFailure {
@@ -20,8 +20,11 @@ export interface ConfirmParts {
   expect(seqNo: number, parts: number): void
   /** One part is safe: synced if the message is persistent and the queue durable, and enqueued otherwise. */
   partDone(seqNo: number): void
-  /** One part was refused, or its outcome is unknown. A client's tracker nacks the publish, and records the nack. */
-  partFailed(seqNo: number, failure: PartFailure): void
+  /**
+   * One part was refused, or its outcome is unknown. A client's tracker nacks the publish, and records the nack, with the
+   * `message` if the caller still has it.
+   */
+  partFailed(seqNo: number, failure: PartFailure, message?: RefusedMessage): void
   /** Defined if the client may ask later for the outcome of its publishes that `mayWait`. See `deferPart`. */
   readonly deferred?: DeferredParts | undefined
   /** Whether the client has asked for no outcome of this unsettled publish, as `MessageRef.mayWait`. */
@@ -34,9 +37,10 @@ export function failPart(
   tracker: ConfirmParts | undefined,
   seqNo: number,
   failure: PartFailure,
+  message?: RefusedMessage,
 ): void {
-  if (tracker !== undefined) tracker.partFailed(seqNo, failure)
-  else refusals.record({ cause: failure.cause, outcome: 'drop', queue: failure.queue, detail: failure.limit })
+  if (tracker !== undefined) tracker.partFailed(seqNo, failure, message)
+  else refusals.record({ cause: failure.cause, outcome: 'drop', queue: failure.queue, detail: failure.limit }, message)
 }
 
 /**
@@ -94,9 +98,9 @@ export class DeferredParts implements ConfirmParts {
     if (this.#left === 0) this.onSettled?.()
   }
 
-  partFailed(_seqNo: number, failure: PartFailure): void {
+  partFailed(_seqNo: number, failure: PartFailure, message?: RefusedMessage): void {
     const { cause, queue, limit } = failure
-    this.#refusals?.record({ cause, outcome: 'drop', queue, client: this.#client, detail: limit })
+    this.#refusals?.record({ cause, outcome: 'drop', queue, client: this.#client, detail: limit }, message)
     this.failure = moreSpecific(this.failure, failure)
     this.partDone()
   }
@@ -172,17 +176,21 @@ export class SplitPublish implements ConfirmParts {
   }
 
   partDone(piece: number): void {
+    this.#settle(piece, undefined)
+  }
+
+  #settle(piece: number, message: RefusedMessage | undefined): void {
     const left = (this.#left[piece] as number) - 1 // `expect` has set it.
     this.#left[piece] = left
     if (left > 0) return
     const failure = this.#failures[piece]
-    if (failure !== undefined) this.#tracker.partFailed(this.#seqNo, failure)
+    if (failure !== undefined) this.#tracker.partFailed(this.#seqNo, failure, message)
     else this.#tracker.partDone(this.#seqNo)
   }
 
-  partFailed(piece: number, failure: PartFailure): void {
+  partFailed(piece: number, failure: PartFailure, message?: RefusedMessage): void {
     this.#failures[piece] = moreSpecific(this.#failures[piece], failure)
-    this.partDone(piece)
+    this.#settle(piece, message)
   }
 }
 

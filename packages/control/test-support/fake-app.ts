@@ -266,6 +266,7 @@ export class FakeApp implements AppControl {
     },
   }
   messages(): undefined {}
+  scanMessages(): undefined {}
 
   contents: QueueContents | undefined
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {

@@ -46,8 +46,10 @@ export {
   RefusalRecorder,
   type Refusals,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
 } from './refusals/refusal-recorder.ts'
+export { type KeptMessage, REFUSED_ID_BYTES_MAX, type RefusedMessages } from './refusals/refused-messages.ts'
 export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
 export { ASYNC_SLICE_US, AsyncSlices, ITEM_US, itemsPerSlice } from './scheduling/async-slices.ts'
 export { FairQueue } from './scheduling/fair-queue.ts'

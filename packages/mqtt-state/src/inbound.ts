@@ -343,7 +343,9 @@ export class Inbound implements ChannelSink, ConfirmSink {
         // The store's queue must not be published to while it reports.
         this.#client.broker.timers.soon(() => {
           const outcome = publish.packetId === 0 ? 'drop' : 'nack'
-          if (failure !== undefined) this.#client.session.record(failure.cause, outcome, failure.limit, failure.queue)
+          const message = { source: stamped, contentStart: 0 }
+          if (failure !== undefined)
+            this.#client.session.record(failure.cause, outcome, failure.limit, failure.queue, message)
           if (!isSafe) this.#answer(publish.packetId, rejection(failure?.limit ?? this.#exceededQuota(publish)))
           // A retained message is routed only once it is safe in the store.
           this.#step(publish, isSafe || publish.packetId === 0 ? 'ready' : 'answered')

@@ -4,7 +4,7 @@
  * types are in this package. Most fields are optional: unavailable nodes and queues omit them.
  */
 
-import type { CounterField } from '@warren/broker'
+import type { CounterField, DeathCounts } from '@warren/broker'
 import type { Json, PermissionRecord, QueueType, TopicPermissionRecord } from '@warren/model'
 import type { Consumer } from './client-responses.ts'
 import type { exportedPolicy, userDefinition } from './definitions/export-definitions.ts'
@@ -65,6 +65,9 @@ export type Queue = ObjectName &
     readonly messages_delayed?: number
     readonly message_groups?: number
     readonly deduplication_ids?: number
+    /** By reason, since the queue got its leader. Both are absent until it drops or dead-letters a message. */
+    readonly messages_dropped?: DeathCounts['dropped']
+    readonly messages_dead_lettered?: DeathCounts['deadLettered']
     readonly memory?: number
     readonly consumers?: number
     readonly consumer_details?: readonly Consumer[]

@@ -46,7 +46,7 @@ import { ConnectionTimer } from './connection-timer.ts'
 import type { AlarmKind } from './node/alarms.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import { type BrokerCounters, countsChurn, type ProtocolCounters, type ProtocolSums } from './node/broker-counters.ts'
-import { isLinkProbe } from './node/link-probes.ts'
+import { keepRefusals } from './node/keep-refusals.ts'
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
 import { applyPermissionChanges } from './permission-changes.ts'
@@ -140,9 +140,7 @@ export class Broker {
     this.refusals = context.refusals
     this.refusalHistory = options.refusalHistory ?? new RefusalHistory(clock)
     this.#refusalLog = new RefusalLog(context.channelLog, timers)
-    this.refusals.watch((event) => {
-      if (!isLinkProbe(event)) this.refusalHistory.add(event)
-    })
+    keepRefusals(this.refusals, this.refusalHistory)
     this.refusals.watch((event) => this.#refusalLog.add(event))
     this.#forgetDeletedVhosts()
     this.turn = context.turn

@@ -10,6 +10,7 @@ import {
   inputUnits,
   type RefusalOutcome,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
   type VhostName,
   WorkSource,
@@ -293,9 +294,15 @@ export class OpenConnection implements SessionHost {
   }
 
   /** Records that the node has refused a message, or has ended a channel or consumer, of this client. */
-  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void {
+  record(
+    cause: Cause,
+    outcome: Exclude<RefusalOutcome, 'close'>,
+    detail?: string,
+    queue?: RefusedQueue,
+    message?: RefusedMessage,
+  ): void {
     if (outcome === 'nack') this.lastNackCause = cause
-    this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail })
+    this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail }, message)
   }
 
   /**

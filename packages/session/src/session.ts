@@ -19,6 +19,7 @@ import {
   type ExchangeName,
   type RefusalOutcome,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
   type Result,
   type UserName,
@@ -400,8 +401,14 @@ export class OpenSession implements ChannelHost {
     return this.#host.identity
   }
 
-  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void {
-    this.#host.record(cause, outcome, detail, queue)
+  record(
+    cause: Cause,
+    outcome: Exclude<RefusalOutcome, 'close'>,
+    detail?: string,
+    queue?: RefusedQueue,
+    message?: RefusedMessage,
+  ): void {
+    this.#host.record(cause, outcome, detail, queue, message)
   }
 
   /**

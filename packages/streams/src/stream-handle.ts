@@ -116,7 +116,7 @@ export class StreamHandle implements Stream, ReaderSource {
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (this.#isDeleted) tracker?.partDone(seqNo)
     else if (!this.#producer.publish(message))
-      failPart(this.#node.refusals, tracker, seqNo, { cause: this.#producer.refusalCause, queue: this.record })
+      failPart(this.#node.refusals, tracker, seqNo, { cause: this.#producer.refusalCause, queue: this.record }, message)
     else if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
     else this.#producer.countUnconfirmed()
   }

@@ -281,6 +281,23 @@ export const ALERT_CASES: readonly AlertCase[] = [
     silent: [ofNode('commits_blocked', 'warning', '1x5 0x15')],
   },
   {
+    alert: 'BrokerQueueDiscarding',
+    fires: ofNode('messages_discarded', 'warning', '0 1x4 0'),
+    afterMinutes: 4,
+    labels: WARNING,
+    summary: 'A queue discards messages',
+    silent: [ofNode('messages_discarded', 'muted', '1x5'), ofNode('publishes_nacked', 'warning', '1x5')],
+  },
+  {
+    alert: 'BrokerDeadLettersGrowing',
+    fires: ofNode('dead_letters_growing', 'warning', '0 1x4 0'),
+    afterMinutes: 4,
+    labels: WARNING,
+    summary: 'Dead-letter queues that grow and are not consumed: 1',
+    // The first is a queue that a job empties within a minute.
+    silent: [ofNode('dead_letters_growing', 'warning', '1 0 1 0 1 0'), ofNode('no_consumers', 'info', '1x5')],
+  },
+  {
     alert: 'BrokerQueuePaused',
     fires: ofCluster('paused', 'warning', '1x70'),
     afterMinutes: 62,

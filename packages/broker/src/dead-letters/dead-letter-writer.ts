@@ -304,7 +304,7 @@ export class DeadLetterWriter {
     }
     if ((isRetained && keepDropped === undefined) || !endings.table.find(index)) {
       bodyCopy?.release()
-      if (isRetained && this.#unroutable.has(index)) this.#countUnroutable()
+      if (isRetained && this.#unroutable.has(index)) this.#source.countUnroutable(index)
       dead.isTaken = true // The queue's settings have changed meanwhile, or the message was damaged.
       this.#release(dead)
       return
@@ -441,13 +441,8 @@ export class DeadLetterWriter {
       this.#retain(dead)
       return
     }
-    if (!this.#source.isDeleted) this.#countUnroutable()
+    if (!this.#source.isDeleted) this.#source.countUnroutable(dead.index)
     this.#leave(dead)
-  }
-
-  #countUnroutable(): void {
-    const detail = 'the dead-lettered message reached no queue'
-    this.#dependencies.refusals.record({ cause: 'unroutable', outcome: 'drop', queue: this.#source.record, detail })
   }
 
   /** EXPIRY-5. The retention queue is no such target, because it drops messages at its limits. */

@@ -38,9 +38,11 @@ export interface DeadLetterSource {
   annotated(index: LogIndex, stored: Content): Content
   /** As `QueueMachine.revokeExpiry`. It has no effect once the queue is closed. */
   revokeExpiry(index: LogIndex): void
+  /** Counts a dead-lettered message that reached no queue and is dropped. It has not left the queue yet. */
+  countUnroutable(index: LogIndex): void
 }
 
-const REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
+export const DEATH_REASONS: Readonly<Record<DeadEnding, DeathReason>> = {
   rejected: 'rejected',
   expired: 'expired',
   overflow: 'maxlen',
@@ -82,7 +84,7 @@ export function writeDeadLetter(
   const before = { headers, recentDeaths: facts.recentDeaths }
   const { headers: known, recentDeaths } = withDeath(before, {
     queue: facts.queue,
-    reason: REASONS[facts.ending],
+    reason: DEATH_REASONS[facts.ending],
     timeSeconds: facts.timeSeconds,
     exchange: contentExchange(source, start),
     routingKeys: [contentRoutingKey(source, start), ...extraKeys],

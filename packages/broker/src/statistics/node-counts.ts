@@ -1,9 +1,11 @@
 /** The totals of this node's queues since it started. They include deleted and moved queues, so they never decrease. */
+import type { QueueUid } from '@warren/kernel'
 import type { QueueType } from '@warren/model'
 import type { DeadEnding, Ending } from '@warren/queue'
 import { DormantBacklogs } from './dormant-backlogs.ts'
 import { Histogram } from './histogram.ts'
 import { QueueActivity } from './queue-activity.ts'
+import { QueueDeaths } from './queue-deaths.ts'
 import { QueueTrends } from './queue-trends.ts'
 
 /** The range covers a consumer that keeps up, and one that has been absent for a day. */
@@ -22,11 +24,18 @@ export class NodeCounts {
   /** The messages that were lost to disk damage. */
   damaged = 0
   readonly trends = new QueueTrends()
+  readonly deaths = new QueueDeaths()
   readonly activity = new QueueActivity()
   readonly dormantBacklogs = new DormantBacklogs()
   /** The totals of the queues that have closed or are dormant. Open queues have their own counts. */
   pastPublished = 0
   pastDiskWrites = 0
+
+  /** This node no longer leads the queue. */
+  forget(uid: QueueUid): void {
+    this.trends.forget(uid)
+    this.deaths.forget(uid)
+  }
 
   ended(type: QueueType, ending: Exclude<Ending, 'acknowledged'>, isDeadLettering: boolean): void {
     if (ending === 'damaged') this.damaged += 1

@@ -4,6 +4,7 @@
  */
 
 import type { FieldTable } from '@warren/codec'
+import type { RefusedMessage } from '@warren/kernel'
 import type { ConfirmParts, PartFailure } from '../confirm-parts.ts'
 import type { QueueOperations } from '../queue-operations.ts'
 import { messageAttributes, publishName } from './message-facts.ts'
@@ -86,9 +87,9 @@ export class TracedPublish implements ConfirmParts {
     this.#partEnded()
   }
 
-  partFailed(seqNo: number, failure: PartFailure): void {
+  partFailed(seqNo: number, failure: PartFailure, message?: RefusedMessage): void {
     this.#hasFailed = true
-    this.#tracker?.partFailed(seqNo, failure)
+    this.#tracker?.partFailed(seqNo, failure, message)
     this.#partEnded()
   }
 

@@ -20,6 +20,7 @@ import { FederationPage } from './pages/links/federation-page.tsx'
 import { MigrationPage } from './pages/links/migration-page.tsx'
 import { ShovelPage, ShovelsPage } from './pages/links/shovels-page.tsx'
 import { UpstreamsPage } from './pages/links/upstreams-page.tsx'
+import { FindMessagePage } from './pages/messages/find-message-page.tsx'
 import { JobsPage } from './pages/messages/moves/jobs-page.tsx'
 import { MqttRetainedMessagePage, MqttSessionPage } from './pages/mqtt/mqtt-details.tsx'
 import { MqttRetainedPage, MqttSessionsPage } from './pages/mqtt/mqtt-pages.tsx'
@@ -81,6 +82,7 @@ export const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
   refusals: { 0: page('Nacks, drops and disconnects', RefusalsPage) },
+  'find-message': { 0: page('Find a message', FindMessagePage) },
   channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
   mqtt: { 0: page('MQTT sessions', MqttSessionsPage), 2: pageInVhost(MqttSessionPage) },
   'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage), 2: pageInVhost(MqttRetainedMessagePage) },

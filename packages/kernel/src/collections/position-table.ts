@@ -192,11 +192,27 @@ export class PositionTable {
     }
   }
 
-  /** Returns up to `max` indexes from `from` inclusive, in the given direction. O(max + pages log pages). */
+  /**
+   * Returns up to `max` indexes from `from` inclusive, in the given direction. O(max) if consecutive pages have
+   * them, and otherwise O(max + pages log pages).
+   */
   near(from: number, isBackwards: boolean, max: number): number[] {
-    const found: number[] = []
+    if (this.#size === 0) return []
+    const adjacent = this.#collect(this.#adjacentPageNumbers(from, isBackwards), from, isBackwards, max)
+    if (adjacent.length === max) return adjacent
     const numbers = this.#sortedPageNumbers()
-    if (isBackwards) numbers.reverse()
+    return this.#collect(isBackwards ? numbers.reverse() : numbers, from, isBackwards, max)
+  }
+
+  /** The page of `from` and its neighbours in one direction, up to the first gap. */
+  *#adjacentPageNumbers(from: number, isBackwards: boolean): Iterable<number> {
+    const step = isBackwards ? -PAGE_SLOTS : PAGE_SLOTS
+    for (let at = from; at >= 0 && Number.isSafeInteger(at) && this.#page(at) !== undefined; at += step)
+      yield pageNumber(at)
+  }
+
+  #collect(numbers: Iterable<number>, from: number, isBackwards: boolean, max: number): number[] {
+    const found: number[] = []
     for (const number of numbers) {
       const first = (number - 1) * PAGE_SLOTS
       if (isBackwards ? first > from : first + PAGE_SLOTS <= from) continue

@@ -7,12 +7,14 @@
  * text has a limit, so the history has a fixed maximum size.
  * REFUSALS-3 A vhost adds at most one entry per millisecond to a full list. The other refusals are only counted, so that
  * a flood of drops in many queues costs little more than one in a single queue.
+ * REFUSALS-4 An entry keeps the addresses and ids of its latest messages in a fixed space, and never a body.
  */
 import type { Clock } from '../clock.ts'
 import type { Cause } from './causes.ts'
 import type { RefusalEvent, RefusalOutcome } from './refusal-recorder.ts'
+import { RefusedMessages } from './refused-messages.ts'
 
-/** For each cause. With the limit of the detail, all lists together take a few megabytes at most. */
+/** For each cause. With the limits of the detail and the messages, a list takes half a megabyte at most. */
 export const REFUSAL_ENTRIES_MAX = 50
 /** An error may quote a client's input. */
 const DETAIL_CHARACTERS_MAX = 300
@@ -47,6 +49,7 @@ export interface RefusalCount {
 type Entry = { -readonly [Field in keyof RefusalEntry]: RefusalEntry[Field] } & {
   /** The position of its latest refusal among all refusals. */
   order: number
+  messages: RefusedMessages | undefined
 }
 
 interface VhostHistory {
@@ -78,8 +81,11 @@ export class RefusalHistory {
     this.#clock = clock
   }
 
-  /** Hot for a queue with a TTL or a length limit. */
-  add(event: RefusalEvent): void {
+  /**
+   * Hot for a queue with a TTL or a length limit. If the caller `hasMessage`, and that message is to be kept, this
+   * returns the list to which the caller adds it.
+   */
+  add(event: RefusalEvent, hasMessage = false): RefusedMessages | undefined {
     const { cause, outcome, queue, client, detail = '', count = 1 } = event
     const history = this.#historyOf(cause)
     const vhost = queue?.vhost ?? client?.vhost ?? ''
@@ -91,7 +97,7 @@ export class RefusalHistory {
     let entry = repeatedEntry(ofVhost, event)
     if (entry === undefined) {
       if (history.size >= REFUSAL_ENTRIES_MAX) {
-        if (ofVhost.displacedAtMs === wallMs) return // A flood of refusals is only counted.
+        if (ofVhost.displacedAtMs === wallMs) return undefined // A flood of refusals is only counted.
         ofVhost.displacedAtMs = wallMs
         removeOldest(history, largestVhost(history, ofVhost))
       }
@@ -105,6 +111,10 @@ export class RefusalHistory {
     entry.lastAtMs = wallMs
     // The copy is needed because a slice of a string keeps the whole string in memory.
     if (entry.detail !== detail) entry.detail = [...detail.slice(0, DETAIL_CHARACTERS_MAX)].join('')
+
+    if (!hasMessage) return undefined
+    entry.messages ??= new RefusedMessages()
+    return entry.messages.admit(wallMs) ? entry.messages : undefined
   }
 
   totalOf(cause: Cause): number {
@@ -120,8 +130,15 @@ export class RefusalHistory {
 
   /** The entries of each cause, the oldest first. */
   *entries(): Iterable<RefusalEntry> {
-    for (const { listed } of this.#byCause.values())
-      yield* [...listed].flatMap(entriesOf).sort((one, other) => one.order - other.order)
+    for (const { entry } of this.withMessages()) if (entry.count > 0) yield entry
+  }
+
+  /** As `entries`, and also those that only name messages, whose count is 0. */
+  *withMessages(): Iterable<{ readonly entry: RefusalEntry; readonly messages: RefusedMessages | undefined }> {
+    for (const { listed } of this.#byCause.values()) {
+      const entries = [...listed].flatMap(entriesOf).sort((one, other) => one.order - other.order)
+      for (const { messages, ...entry } of entries) yield { entry, messages }
+    }
   }
 
   /** The refusals of deleted vhosts no longer belong to any, because a new vhost of that name may have other users. */
@@ -177,6 +194,7 @@ function entryOf({ cause, outcome, queue, client }: RefusalEvent, vhost: string,
     firstAtMs: wallMs,
     lastAtMs: wallMs,
     order: 0,
+    messages: undefined,
   }
 }
 

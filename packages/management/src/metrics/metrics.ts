@@ -72,6 +72,7 @@ import {
   QUEUE_FAMILIES,
   QUEUE_LENGTHS,
   QUEUE_SIZES,
+  queueDeathLines,
 } from './object-metrics.ts'
 import { standbyMetricLines } from './standby-metrics.ts'
 import { streamErrorLines, streamLines } from './stream-metrics.ts'
@@ -260,6 +261,7 @@ async function perObject(node: NodeControl, app: AppControl): Promise<Iterable<s
     yield* streamErrorLines(PREFIX, app.streams.counters.streamErrors)
     yield* tableLines(PREFIX, OBJECT_COUNTS, unlabelled(subject))
     yield* tableLines(PREFIX, Object.values(QUEUE_FAMILIES).flat(), queues)
+    yield* queueDeathLines(PREFIX, queues)
     yield* queueInfoLines(PREFIX, node, { queues: app.metadata.queues() })
     yield* tableLines(PREFIX, ALL_OF_EXCHANGES, exchangeSubjects(app))
     yield* tableLines(PREFIX, ALL_OF_CHANNELS, channels)
@@ -295,6 +297,7 @@ async function detailed(node: NodeControl, app: AppControl, query: URLSearchPara
     if (families.includes('queue_state_metrics')) yield* queueStateLines(DETAILED, { node, app }, vhosts)
     if (families.includes('link_metrics')) yield* linkLines(DETAILED, app, vhosts)
     yield* tableLines(DETAILED, ofQueues, queues)
+    if (families.includes('queue_metrics')) yield* queueDeathLines(DETAILED, queues)
     if (ofQueues.length > 0)
       yield* queueInfoLines(DETAILED, node, { queues: app.metadata.queues(), vhosts: query.getAll('vhost') })
     yield* tableLines(DETAILED, asked(EXCHANGE_FAMILIES), exchangeSubjects(app, query.getAll('vhost')))

@@ -9,7 +9,7 @@ import {
   type StatisticsJson,
 } from '@warren/operations'
 import { queueCounters } from '../views/queue-json.ts'
-import { type Metric, metrics } from './exposition.ts'
+import { familyLines, type Metric, metrics, type Subjects } from './exposition.ts'
 
 type Families<Subject> = Readonly<Record<string, readonly Metric<Subject>[]>>
 
@@ -84,6 +84,22 @@ export const QUEUE_FAMILIES: Families<StatisticsJson> = {
     queue_messages_redelivered_total: ['Messages redelivered to consumers', delivery('redeliver')],
     queue_messages_acked_total: ['Messages acknowledged by consumers', delivery('ack')],
   }),
+}
+
+const DEATH_FAMILIES = [
+  ['dropped', 'queue_messages_dropped_total', 'Messages that the queue dropped, by reason'],
+  ['deadLettered', 'queue_messages_dead_lettered_total', 'Messages that the queue dead-lettered, by reason'],
+] as const
+
+/** They belong to `queue_metrics`. A queue has these series only once it has dropped or dead-lettered a message. */
+export function* queueDeathLines(prefix: string, queues: Subjects<StatisticsJson>): Iterable<string> {
+  if (queues.length === 0) return
+  for (const [kind, name, help] of DEATH_FAMILIES) {
+    yield* familyLines(prefix, { name, type: 'counter', help }, [])
+    for (const { labels, subject } of queues)
+      for (const [reason, count] of Object.entries(subject.deaths?.[kind] ?? {}))
+        yield `${prefix}${name}${labels.slice(0, -1)},reason="${reason}"} ${count}\n`
+  }
 }
 
 export type ExchangeCounters = Pick<ExchangeCount, 'published' | 'confirmed' | 'returned' | 'dropped'> &

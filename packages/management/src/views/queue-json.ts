@@ -166,6 +166,10 @@ function numbers(record: QueueRecord, statistics: StatisticsJson, growthOf: Grow
     oldest_message_age_seconds: statistics.oldestWaitMs === undefined ? null : statistics.oldestWaitMs / 1000,
     ...activityFields(statistics),
     ...counterFields(statistics),
+    ...(statistics.deaths && {
+      messages_dropped: statistics.deaths.dropped,
+      messages_dead_lettered: statistics.deaths.deadLettered,
+    }),
     ...(statistics.idsRemembered === undefined ? {} : { deduplication_ids: statistics.idsRemembered }),
     ...(hasActivity(counters) ? { message_stats: growth.details(counters, 'msg_rates', statistics.recent) } : {}),
   }

@@ -16,6 +16,7 @@ import { defineAction, defineQueueAction, type Outcome, seesUser } from '../regi
 import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
 import { QUEUE_UID, VHOST } from '../registry/fields.ts'
 import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
+import { discardFindings } from './discard-findings.ts'
 import {
   type CodedFinding,
   decodeFinding,
@@ -40,7 +41,7 @@ import {
   stallFindings,
 } from './local-findings.ts'
 import { mutedTest } from './mutes.ts'
-import { nackFindings, withMergedNacks } from './nack-findings.ts'
+import { nackFindings, withMergedRefusals } from './nack-findings.ts'
 import { flowFindings } from './queue-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 import { keptFindingsOfCluster, standbyFindings } from './standby-findings.ts'
@@ -85,7 +86,9 @@ export async function diagnoseQueue(
     runOnAllNodes(place, workersOfQueue, { uid: record.uid }, WORKERS_TIMEOUT_MS),
   ])
   if (!answer.ok) return answer
-  const flow = withMergedNacks([...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding))
+  const flow = withMergedRefusals(
+    [...answer.value, ...ofWorkers.answers.flatMap(({ value }) => value)].map(decodeFinding),
+  )
   const [stopping, lacking] = [ofReplicas.filter(isError), ofReplicas.filter((one) => !isError(one))]
   const problems = flow.filter(({ type }) => type !== 'steady').map(shown)
   const ofPolicy = policyFindings(record, place.app.metadata)
@@ -105,7 +108,7 @@ async function streamFindings(place: Place, { vhost, name }: QueueRecord): Promi
 
 async function findingsOfNodes(place: Place): Promise<readonly Finding[]> {
   const { answers } = await runOnAllNodes(place, findingsOnNode, {})
-  return withMergedNacks(answers.flatMap(({ value }) => value.map(decodeFinding)))
+  return withMergedRefusals(answers.flatMap(({ value }) => value.map(decodeFinding)))
 }
 
 function withoutHiddenConsumer(finding: Finding, seesUser: (user: string) => boolean): Finding {
@@ -244,7 +247,7 @@ export const workersOfQueue = defineAction({
     const isOfQueue = ({ object }: Finding): boolean =>
       object.kind === 'queue' && object.vhost === queue?.vhost && object.name === queue.name
     return ok(
-      [...workerFindings(place), ...nackFindings(place), ...waitingFindings(place)]
+      [...workerFindings(place), ...nackFindings(place), ...discardFindings(place), ...waitingFindings(place)]
         .filter(isOfQueue)
         .map(encodeFinding),
     )

@@ -61,6 +61,8 @@ export const NODE_FINDINGS = {
   future_timestamps: 'warning',
   kept_messages: 'warning',
   dead_letters_blocked: 'warning',
+  dead_letters_growing: 'warning',
+  messages_discarded: 'warning',
   unroutable_retained: 'warning',
   commits_blocked: 'warning',
   old_transaction: 'warning',

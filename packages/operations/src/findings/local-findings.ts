@@ -9,11 +9,13 @@ import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
 import { expiringListeners } from '../cluster/health.ts'
 import { discNodeShortage, unfinishedUpgrade } from '../cluster/weaker-guarantees.ts'
+import { deadLetterRoute } from '../effects/dead-letter-route.ts'
 import { deadLetterTargets } from '../effects/dead-letter-targets.ts'
 import { inSlices } from '../node/activity.ts'
 import type { AppControl, Place } from '../node/node-control.ts'
 import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { nodesNearAlarm, pausingNodes } from '../replicas/paused-copies.ts'
+import { discardFindings } from './discard-findings.ts'
 import { type Finding, findingOf } from './finding.ts'
 import { linkFindings, shovelFindings, shovelQueueFindings } from './link-findings.ts'
 import { nackFindings } from './nack-findings.ts'
@@ -39,6 +41,7 @@ export function queueContext(app: AppControl): QueueContext {
   return {
     wallMs: Date.now(),
     isDeadLetterTarget: deadLetterTargets(app.metadata),
+    leadsToQueue: (queue) => deadLetterRoute(app.metadata, queue).kind !== 'none',
     hasExpiringHead: ({ uid }) => app.observedQueue(uid)?.waits.hasExpiringHead() === true,
     holdsUnroutable: ({ vhost, name }) => {
       const source = app.metadata.queue(vhost, retainedFrom(name) ?? name)
@@ -56,6 +59,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
     ...futureStreamFindings(app),
     ...workerFindings({ app, node }),
     ...nackFindings({ app, node }),
+    ...discardFindings({ app, node }),
     ...waitingFindings({ app, node }),
     ...shovelFindings({ app, node }),
     ...shovelQueueFindings({ app, node }),

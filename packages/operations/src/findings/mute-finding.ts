@@ -20,6 +20,8 @@ const MUTABLE_TYPES = [
   'replicas_out_of_sync',
   'damaged',
   'dead_letters_blocked',
+  'dead_letters_growing',
+  'messages_discarded',
   'unroutable_retained',
   'publishes_nacked',
   'publishes_waiting',

@@ -4,7 +4,7 @@
  */
 import { CAUSES, present, type QueueName, type RefusalEntry, type VhostName } from '@warren/kernel'
 import type { Place } from '../node/node-control.ts'
-import { type Finding, findingOf } from './finding.ts'
+import { type Finding, type FindingType, findingOf } from './finding.ts'
 
 /** The finding ends this long after the last nack. */
 const LAST_NACK_WITHIN_MS = 60_000
@@ -27,20 +27,25 @@ export function nackFindings({ app }: Place, wallMs = Date.now()): readonly Find
     const facts = { nacked: count, last_nack_at: lastAtMs, cause, meaning, remedy }
     return findingOf('publishes_nacked', { kind: 'queue', vhost: queue.vhost, name: queue.name }, facts, firstAtMs)
   })
-  return withMergedNacks(findings)
+  return withMergedRefusals(findings)
 }
 
-/** Leaves one `publishes_nacked` for each queue, with the nacks of all publishers and the cause of the latest. */
-export function withMergedNacks(findings: readonly Finding[]): readonly Finding[] {
-  const isNack = ({ type }: Finding): boolean => type === 'publishes_nacked'
-  const byQueue = Map.groupBy(findings.filter(isNack), ({ object }) => JSON.stringify(object))
+/** The findings that come from refusals, with the facts that have their count and their latest time. */
+const MERGED_FACTS: Partial<Record<FindingType, { readonly count: string; readonly last: string }>> = {
+  publishes_nacked: { count: 'nacked', last: 'last_nack_at' },
+  messages_discarded: { count: 'dropped', last: 'last_drop_at' },
+}
+
+/** Leaves one such finding of each type for a queue, with the refusals of all clients and the cause of the latest. */
+export function withMergedRefusals(findings: readonly Finding[]): readonly Finding[] {
+  const isMerged = ({ type }: Finding): boolean => MERGED_FACTS[type] !== undefined
+  const byQueue = Map.groupBy(findings.filter(isMerged), ({ type, object }) => JSON.stringify([type, object]))
   const merged = Array.from(byQueue.values(), (group): Finding => {
-    const [latest] = group.toSorted(
-      (one, other) => Number(other.facts['last_nack_at']) - Number(one.facts['last_nack_at']),
-    )
-    const nacked = group.reduce((sum, { facts }) => sum + Number(facts['nacked']), 0)
+    const { count, last } = present(MERGED_FACTS[present(group[0]).type])
+    const latest = present(group.toSorted((one, other) => Number(other.facts[last]) - Number(one.facts[last]))[0])
+    const total = group.reduce((sum, { facts }) => sum + Number(facts[count]), 0)
     const since = Math.min(...group.map((finding) => Number(finding.since)))
-    return { ...present(latest), since, facts: { ...present(latest).facts, nacked } }
+    return { ...latest, since, facts: { ...latest.facts, [count]: total } }
   })
-  return [...findings.filter((finding) => !isNack(finding)), ...merged]
+  return [...findings.filter((finding) => !isMerged(finding)), ...merged]
 }

@@ -1,6 +1,6 @@
 /** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
-import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
+import { ARRIVAL_PAUSE_MS, BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
 import { COMMIT_QUEUE, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
 import { isBacklogName } from '@warren/shovel'
 import type { LeaderQueueState } from '../node/node-reports.ts'
@@ -21,6 +21,8 @@ const FULL_PART = 0.8
 export interface QueueContext {
   readonly wallMs: number
   readonly isDeadLetterTarget: QueueTest
+  /** Whether the queue's dead-letter exchange may route to another queue. */
+  readonly leadsToQueue: QueueTest
   /** Whether the first ready message has a TTL of its own. */
   readonly hasExpiringHead: QueueTest
   /** For a queue of dropped messages: false if its source has no dead-letter exchange, and retains them on request. */
@@ -107,7 +109,30 @@ const MESSAGE_CHECKS: readonly Check[] = [
   },
 ]
 
+/** Dead-lettered messages collect in a queue that is neither consumed nor part of a retry or a delay. */
+const deadLettersGrowing: Check = (
+  { record, numbers, trend, deadLetterArrivals: arrivals },
+  { wallMs, leadsToQueue },
+) => {
+  if (arrivals === undefined || wallMs - arrivals.lastAtMs > ARRIVAL_PAUSE_MS) return undefined
+  if (numbers.messagesReady === 0 || numbers.consumers > 0 || roleOf(record.name).isInternal) return undefined
+  const isPolled = numbers.acknowledged > arrivals.acknowledgedBefore
+  if (isPolled && (trend === undefined || trend.watchedMs < WATCHED_MS || trend.acknowledged >= trend.published / 2))
+    return undefined
+
+  const passesOn = leadsToQueue(record)
+  if (passesOn && record.settings.messageTtlMs !== undefined) return undefined // The wait queue of a retry loop.
+  // A work queue receives the expired messages of a delay queue, and the retries of the messages that it has rejected.
+  const hasHadWorkers = trend?.deserted !== undefined || numbers.delivered + numbers.acknowledged > 0
+  const hasFailures = wallMs - arrivals.lastFailureAtMs <= ARRIVAL_PAUSE_MS
+  if (hasHadWorkers && (!hasFailures || record.settings.deadLetterExchange !== undefined)) return undefined
+
+  const facts = { messages_ready: numbers.messagesReady, received: arrivals.count, last_received_at: arrivals.lastAtMs }
+  return finding(record, 'dead_letters_growing', facts, arrivals.firstAtMs)
+}
+
 const CONSUMER_CHECKS: readonly Check[] = [
+  deadLettersGrowing,
   ({ record, numbers: { messagesReady }, trend, isRateLimited }) => {
     const limit = record.settings.deliveryRate
     if (limit === undefined || isRateLimited !== true) return undefined

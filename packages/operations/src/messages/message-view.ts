@@ -13,6 +13,7 @@ import {
   encodeTable,
   exactInteger,
   type FieldTable,
+  type FieldValue,
   FRAME_OVERHEAD_BYTES,
   fieldToPlain,
   readContentHeaders,
@@ -133,11 +134,11 @@ export function matchesFilter({ source, contentStart, contentEnd }: PeekedMessag
 function hasHeaders(source: Buffer, start: number, wanted: { readonly [name: string]: string }): boolean {
   const headers = readContentHeaders(source, start)
   if (!headers.ok) return false
-  return Object.entries(wanted).every(([name, text]) => hasHeader(headers.value, name, text))
+  return Object.entries(wanted).every(([name, text]) => headerHasText(tableLookup(headers.value, name), text))
 }
 
-function hasHeader(headers: FieldTable, name: string, text: string): boolean {
-  const value = tableLookup(headers, name)
+/** An empty text matches any value. */
+export function headerHasText(value: FieldValue | undefined, text: string): boolean {
   if (value === undefined || text === '') return value !== undefined
   const plain = fieldToPlain(value, exactInteger)
   return text === (typeof plain === 'object' ? JSON.stringify(plain) : String(plain))

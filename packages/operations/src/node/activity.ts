@@ -39,10 +39,15 @@ export function inSlices(): AsyncSlices {
 
 /** As `AsyncSlices`, for items whose cost must be measured, such as messages of any size that a filter examines. */
 export class TimedSlices {
+  readonly #sliceMs: number
   #begunMs = performance.now()
 
+  constructor(sliceUs = ASYNC_SLICE_US) {
+    this.#sliceMs = sliceUs / 1_000
+  }
+
   get isUsedUp(): boolean {
-    return performance.now() - this.#begunMs >= ASYNC_SLICE_US / 1_000
+    return performance.now() - this.#begunMs >= this.#sliceMs
   }
 
   async next(): Promise<void> {

@@ -9,6 +9,7 @@ import type {
   FutureStream,
   LeaderQueue,
   MessagePeek,
+  MessageScan,
   ObservedQueue,
   PeerLatenessFacts,
   QueueConsumerFacts,
@@ -306,6 +307,8 @@ export interface AppControl {
   leaderQueue(uid: QueueUid): LeaderQueue | undefined
   /** Peeks at the messages of a queue that this node leads. */
   messages(uid: QueueUid): MessagePeek | undefined
+  /** Scans a queue that this node leads. Undefined if the queue is known to be empty. */
+  scanMessages(record: QueueRecord): MessageScan | undefined
 
   /** The remaining methods work on any node, through the queue's handle. */
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>>

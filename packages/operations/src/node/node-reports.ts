@@ -3,6 +3,8 @@
 import type {
   ActivityReport,
   DeadByType,
+  DeadLetterArrivals,
+  DeathCounts,
   DeduplicationFacts,
   Histogram,
   LostMessages,
@@ -46,6 +48,7 @@ export interface LeaderQueueState {
   readonly isOneServed: boolean
   /** Messages that were damaged on disk, in the order of the queue. */
   readonly lost: readonly LostMessages[]
+  readonly deadLetterArrivals?: Readonly<DeadLetterArrivals> | undefined
   /** Only for the queue of a transactional exchange. */
   readonly transactions?: TransactionSummary | undefined
   /** The names of the full or unavailable queues for which this queue's dead-lettered or committed messages wait. */
@@ -76,6 +79,8 @@ export type LeaderStatistics = QueueStatistics &
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use. */
     readonly recent?: RecentRates
+    /** Absent until the queue drops or dead-letters a message, and from a leader that runs 0.7.0. */
+    readonly deaths?: DeathCounts
     readonly activity: ActivityReport
   }
 

@@ -2,6 +2,8 @@
 
 import { CAUSES, type CauseGroup, ok, type RefusalCount, type RefusalEntry, type RefusalOutcome } from '@warren/kernel'
 import { z } from 'zod'
+import { mayReadRefused, permitted } from '../access/read-permissions.ts'
+import { labelOf, type MessageLabel } from '../messages/message-criteria.ts'
 import { type ActionContext, defineAction, type Outcome, seesUser, seesVhost } from '../registry/action.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
@@ -41,6 +43,11 @@ export type RefusalRow = {
   readonly client_name: string | null
   readonly protocol: string | null
   readonly detail: string | null
+  /** Of the latest message that was kept. They are null too unless the caller may read that message. */
+  readonly exchange: string | null
+  readonly routing_key: string | null
+  readonly message_id: string | null
+  readonly correlation_id: string | null
 }
 
 export type RefusalReport = {
@@ -65,8 +72,13 @@ interface NodeRefusals {
   /** A node sends the texts of its causes, because a node of another version may lack some. */
   readonly texts: Readonly<Record<string, CauseText>>
   readonly counts: readonly RefusalCount[]
-  readonly entries: readonly RefusalEntry[]
+  readonly entries: readonly ListedEntry[]
 }
+
+/** A node of 0.7.0 keeps no messages. */
+type ListedEntry = RefusalEntry & { readonly latest?: MessageLabel }
+
+const NO_LABEL = { exchange: null, routing_key: null, message_id: null, correlation_id: null }
 
 export const refusalsOnNode = defineAction({
   name: 'refusals',
@@ -78,7 +90,12 @@ export const refusalsOnNode = defineAction({
     const { refusalHistory } = app.clients
     const counts = [...refusalHistory.counts()]
     const texts = Object.fromEntries(counts.map(({ cause }) => [cause, CAUSES[cause]]))
-    return ok({ texts, counts, entries: [...refusalHistory.entries()] })
+    const entries = [...refusalHistory.withMessages()].flatMap(({ entry, messages }): readonly ListedEntry[] => {
+      const latest = messages?.latest()
+      if (entry.count === 0) return []
+      return [latest === undefined ? entry : { ...entry, latest: labelOf(latest) }]
+    })
+    return ok({ texts, counts, entries })
   },
 })
 
@@ -96,6 +113,12 @@ export const listRefusals = defineAction({
     const isAsked = (row: RefusalCount): boolean =>
       (vhost === undefined || row.vhost === vhost) && (cause === undefined || row.cause === cause)
 
+    const readable = await permitted(
+      context,
+      answers.flatMap(({ value }) => value.entries).filter((entry) => isAsked(entry) && seesEntry(context, entry)),
+      (entry) => entry.latest === undefined || mayReadRefused(context, entry, entry.latest),
+    )
+
     const causes = new Map<string, RefusalCauseRow>()
     const events: RefusalRow[] = []
     for (const { member, value } of answers) {
@@ -103,7 +126,7 @@ export const listRefusals = defineAction({
       for (const entry of value.entries) {
         const text = value.texts[entry.cause]
         if (text === undefined || !isAsked(entry) || !seesEntry(context, entry)) continue
-        events.push(rowOf(entry, text, member.name))
+        events.push({ ...rowOf(entry, text, member.name), ...(readable.has(entry) ? entry.latest : undefined) })
         // The total includes other users' clients, so the caller's own entries are counted instead.
         if (!seesCount(context, entry)) addCount(causes, entry, value)
       }
@@ -128,7 +151,7 @@ export const listRefusals = defineAction({
         kind: 'list',
         preset: 'time outcome count cause vhost queue user connection remedy',
         columns:
-          'time first_time node outcome count cause group vhost queue user connection client_name protocol detail remedy',
+          'time first_time node outcome count cause group vhost queue user connection client_name protocol detail remedy exchange routing_key message_id correlation_id',
         kinds: { time: 'time', first_time: 'time' },
         rows: ({ events, warnings }) => ({ rows: events, warnings }),
       },
@@ -144,7 +167,7 @@ function seesCount(context: ActionContext, { vhost, outcome }: RefusalCount): bo
 }
 
 /** As in the list of connections, other users' clients need the monitoring tag. */
-function seesEntry(context: ActionContext, entry: RefusalEntry): boolean {
+export function seesEntry(context: ActionContext, entry: RefusalEntry): boolean {
   const { vhost, connection, user } = entry
   if (vhost !== '') return seesVhost(context, vhost) && (connection === '' || seesUser(context, user))
   // The caller may have had no permission for a deleted vhost, whose queues the entry and its detail can name.
@@ -180,6 +203,7 @@ function rowOf(entry: RefusalEntry, { group, remedy }: CauseText, node: string):
     client_name: entry.clientName || null,
     protocol: entry.protocol || null,
     detail: entry.detail || null,
+    ...NO_LABEL,
   }
 }
 

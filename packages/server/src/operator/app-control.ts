@@ -346,6 +346,7 @@ export class RunningApp implements AppControl {
     const queue = directory.observe(uid)
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
+    const deaths = directory.counts.deaths.of(uid)
     const isReplicated = record.settings.type === 'quorum' || record.mirrors.length > 0
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
@@ -355,6 +356,7 @@ export class RunningApp implements AppControl {
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
+      deaths === undefined ? undefined : { deaths },
       exclusion,
       isReplicated && queue !== undefined ? { replication: queue.replication() } : undefined,
     )
@@ -399,6 +401,11 @@ export class RunningApp implements AppControl {
     const record = this.#ledHere(uid)
     const { directory } = this.#application.broker
     return record === undefined || directory.isBlank(record) ? undefined : directory.localQueue(uid)?.operator.peek()
+  }
+
+  scanMessages(record: QueueRecord): ReturnType<AppControl['scanMessages']> {
+    const { directory } = this.#application.broker
+    return directory.isBlank(record) ? undefined : directory.scan(record.uid)
   }
 
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {
@@ -469,6 +476,7 @@ function sightOf(queue: ObservedQueue, { directory, transactions }: Broker): Lea
     isRateLimited: queue.isRateLimited(directory.publishing.clock.nowMs()),
     isOneServed: record.settings.singleActiveConsumer,
     lost: queue.lostMessages(),
+    deadLetterArrivals: directory.counts.deaths.arrivalsOf(queue.uid),
     transactions: transactions.of(queue.uid)?.summary,
     blockingQueues: blocking.flatMap((uid) => directory.publishing.metadata.current.queueByUid(uid)?.name ?? []),
   }

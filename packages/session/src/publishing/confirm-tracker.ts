@@ -12,7 +12,7 @@
  */
 
 import type { ConfirmParts, PartFailure, Turn, TurnMember } from '@warren/broker'
-import { assert } from '@warren/kernel'
+import { assert, type RefusedMessage } from '@warren/kernel'
 import { FlowGate } from '@warren/resources'
 import type { ChannelHost } from '../requests/channel-scope.ts'
 
@@ -150,18 +150,18 @@ export class ConfirmTracker implements ConfirmParts, TurnMember {
     if (parts === 0) this.#settled(seqNo)
   }
 
-  partFailed(seqNo: number, failure: PartFailure): void {
+  partFailed(seqNo: number, failure: PartFailure, message?: RefusedMessage): void {
     const { cause, limit, queue } = failure
     if (this.#isClosed) {
       // The client can no longer be told.
-      this.#publisher.record(cause, 'drop', limit ?? (this.mayWait(seqNo) ? undefined : UNSENT_NACK), queue)
+      this.#publisher.record(cause, 'drop', limit ?? (this.mayWait(seqNo) ? undefined : UNSENT_NACK), queue, message)
       return
     }
 
     // A publish that many queues refuse for the same cause is one nack.
     this.#failures ??= new Map()
     const earlier = this.#failures.get(seqNo)
-    if (earlier?.cause !== cause) this.#publisher.record(cause, 'nack', limit, queue)
+    if (earlier?.cause !== cause) this.#publisher.record(cause, 'nack', limit, queue, message)
     this.#failures.set(
       seqNo,
       limit === undefined && earlier?.limit !== undefined ? { cause, limit: earlier.limit } : failure,

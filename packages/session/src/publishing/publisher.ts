@@ -32,6 +32,7 @@ import { type RefusedRoute, routeError, sizeError } from './message-checks.ts'
 import { interceptIncoming } from './message-interceptors.ts'
 import { type FollowingInput, PublishRunReader } from './publish-run-reader.ts'
 import type { Publisher } from './publisher-api.ts'
+import { closeAfterDrop, failPublish } from './refused-publishes.ts'
 import { announcing, hasSchedule, prepareSchedule } from './schedule.ts'
 import {
   awaitsDeliveryTime,
@@ -53,11 +54,6 @@ const FRESH_MS = 2
 const DEFERRED_BYTES_MAX = 262_144
 /** Much longer than a proposal takes to time out, so that a publisher does not spend its time waiting for failures. */
 const GROUPS_PAUSE_MS = 30_000
-
-const DROP_REASONS = {
-  outageBufferFull: 'its queue is unavailable, and the limit for waiting publishes is reached',
-  noMetadataQuorum: 'this node knows no queue for it, and cannot reach a majority of the disc nodes',
-} as const
 
 export class ChannelPublisher implements Publisher {
   published = 0
@@ -240,7 +236,7 @@ export class ChannelPublisher implements Publisher {
       this.#isFresh = false
       if (thrown instanceof UnopenedQueues)
         retryAfterOpening(this.#scope, thrown, this.#publishLater(source, start, end))
-      else this.#scope.failed(thrown)
+      else failPublish(this.#scope, thrown, { source, contentStart: start })
     }
   }
 
@@ -412,7 +408,7 @@ export class ChannelPublisher implements Publisher {
     if (isDropped && !isReturned) this.dropped += 1
 
     if (targets.length === 0) {
-      if (!isReturned && !isReply) host.record('unroutable', 'drop')
+      if (!isReturned && !isReply) host.record('unroutable', 'drop', undefined, undefined, message)
       confirms?.expect(this.#lastSeqNo, 0)
     } else if (held !== undefined) this.#dispatchHeld(held, message, delayMs, confirms)
     else {
@@ -423,15 +419,7 @@ export class ChannelPublisher implements Publisher {
     }
     message.dropSource()
     if (isMissed && targets.some(({ record }) => this.#scope.broker.dispatcher.waiting.outlastsNode(record)))
-      this.#closeAfterDrop('outageBufferFull')
-  }
-
-  /** WAITING-2. No queue has the message, and a client without confirms notices only the end of its connection. */
-  #closeAfterDrop(cause: keyof typeof DROP_REASONS): void {
-    const scope = this.#scope
-    const close = (): void => scope.host.closeConnection(`a message was dropped: ${DROP_REASONS[cause]}`, cause)
-    if (scope.isBusy) scope.broker.timers.soon(close)
-    else scope.awaitTurn(close)
+      closeAfterDrop(this.#scope, 'outageBufferFull')
   }
 
   /** The copy goes first, because a publish to many other queues makes the channel busy. */
@@ -495,7 +483,7 @@ export class ChannelPublisher implements Publisher {
     else if (!this.#mayAwaitQuorum(source, bits)) this.#refuse(source, start, bits, end)
     else if (!this.#waitsForQuorum(message)) {
       this.#refuse(source, start, bits, end)
-      this.#closeAfterDrop('noMetadataQuorum')
+      closeAfterDrop(this.#scope, 'noMetadataQuorum')
     }
     return false
   }
@@ -539,7 +527,8 @@ export class ChannelPublisher implements Publisher {
 
     if (this.#confirms !== undefined) this.#lastSeqNo += 1
     this.#confirms?.expect(this.#lastSeqNo, 1)
-    failPart(broker.refusals, this.#confirms, this.#lastSeqNo, { cause: 'noMetadataQuorum' })
+    const message = { source, contentStart: start }
+    failPart(broker.refusals, this.#confirms, this.#lastSeqNo, { cause: 'noMetadataQuorum' }, message)
   }
 
   /** The exchange or the queue may be newer than the local metadata. */

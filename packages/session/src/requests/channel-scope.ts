@@ -21,6 +21,7 @@ import {
   type Cause,
   type RefusalOutcome,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
   type Result,
   type Scheduler,
@@ -114,7 +115,13 @@ export interface ChannelHost {
   /** As in `ClientConnection`. */
   readonly identity: RefusedClient
   readonly lastNackCause: Cause
-  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void
+  record(
+    cause: Cause,
+    outcome: Exclude<RefusalOutcome, 'close'>,
+    detail?: string,
+    queue?: RefusedQueue,
+    message?: RefusedMessage,
+  ): void
 }
 
 export class ChannelScope {

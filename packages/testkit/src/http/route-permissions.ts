@@ -135,6 +135,7 @@ const BY_TAG: readonly Row[] = [
     GET /workload
     GET /refusals
     GET /refusals/:vhost
+    GET /vhosts/:vhost/messages
     GET /vhost-resources
     GET /vhost-resources/:vhost
     GET /applications

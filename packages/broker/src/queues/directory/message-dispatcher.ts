@@ -193,7 +193,7 @@ export class MessageDispatcher {
       for (let i = 0; i < runLength; i += 1) tracker.expect(seqNo + i, partCount)
       if (localCount > 0) parts.reportTo(tracker, seqNo)
     }
-    if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure)
+    if (failure !== undefined) failPart(this.#refusals, tracker, seqNo, failure, message)
 
     const localGate = wakeGate ?? (localCount > 0 ? publisher.shutGate : undefined)
     const gate = this.#forward(clientCount, resendCount, message, tracker, seqNo, localGate) ?? backlogGate
@@ -420,7 +420,7 @@ export function publishingThrough(
     delayFor: (headers) => dispatcher.delayFor(headers),
     selectors: new TargetSelectors((units) => scheduler.charge(units)),
     publisherTo: (queues) => {
-      if (isStopped()) return (_message, tracker, seqNo) => refusePublish(refusals, tracker, seqNo)
+      if (isStopped()) return (message, tracker, seqNo) => refusePublish(refusals, message, tracker, seqNo)
       const targets = queues.map(handleOf)
       return (message, tracker, seqNo) => {
         const unitsBefore = scheduler.units
@@ -446,9 +446,14 @@ export function publishingThrough(
   }
 }
 
-function refusePublish(refusals: Refusals, tracker: ConfirmParts | undefined, seqNo: number): undefined {
+function refusePublish(
+  refusals: Refusals,
+  message: MessageRef,
+  tracker: ConfirmParts | undefined,
+  seqNo: number,
+): undefined {
   tracker?.expect(seqNo, 1)
-  failPart(refusals, tracker, seqNo, { cause: 'maintenance' })
+  failPart(refusals, tracker, seqNo, { cause: 'maintenance' }, message)
 }
 
 /** Hot. */

@@ -34,8 +34,12 @@ export function publishUnrouted(
 
   // A queue that is not durable usually belongs to a client that has subscribed since, and expects no older message.
   const targets = queues.filter(({ durable }) => durable).map(handleOf)
-  if (targets.length === 0)
-    refusals.record({ cause: queues.length === 0 ? 'unroutable' : 'noMetadataQuorum', outcome: 'drop' })
+  if (targets.length === 0) {
+    const cause = queues.length === 0 ? 'unroutable' : 'noMetadataQuorum'
+    refusals.record({ cause, outcome: 'drop' })
+    // The drop has neither a client nor a queue, and a search finds a message only in its vhost.
+    refusals.record({ cause, outcome: 'drop', queue: { vhost, name: '' }, count: 0 }, message)
+  }
   const others = targets.filter(({ record }) => !isDelayQueue(record.name))
   const delaying = targets.filter(({ record }) => isDelayQueue(record.name))
   const gate = others.length === 0 ? undefined : dispatcher.publish(others, others.length, message, tracker, 0)

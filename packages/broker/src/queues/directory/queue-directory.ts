@@ -21,6 +21,7 @@ import type { ActivityReport } from '../../statistics/queue-activity.ts'
 import type { Streams } from '../../stream-operations.ts'
 import type { Turn } from '../../turn.ts'
 import type { ExtensionHook } from '../deduplication/extension-hook.ts'
+import { MessageScan } from '../leader/browsing/message-scan.ts'
 import type { DormantQueues } from '../leader/dormant/dormant-queues.ts'
 import { DormantView } from '../leader/dormant/dormant-view.ts'
 import type { DormantTotals } from '../leader/dormant-queue.ts'
@@ -189,6 +190,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   observe(uid: QueueUid): ObservedQueue | undefined {
     const handle = this.localHandle(uid)
     return handle?.dormant === undefined ? handle?.awake().operator : new DormantView(handle.dormant, this.#parts.local)
+  }
+
+  /** A scan of a queue that this node leads. A dormant queue is not woken. */
+  scan(uid: QueueUid): MessageScan {
+    return new MessageScan(() => this.localHandle(uid), this.messageLog)
   }
 
   /** When a queue that this node leads was last used. For a stream, pass the times that its statistics have. */

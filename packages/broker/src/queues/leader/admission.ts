@@ -269,7 +269,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
   ask(message: MessageRef, isConfirmed: boolean): Admitted<Queue> | NotAdmitted {
     if (this.#filter !== undefined && !this.#filter.accepts(message)) return 'discarded'
     if (this.#dependencies.extensionHook.discards(this.#vhost, message)) {
-      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: this.#queue.record })
+      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: this.#queue.record }, message)
       return 'discarded'
     }
 
@@ -482,7 +482,7 @@ export class Admission<Queue extends AdmittingQueue = AdmittingQueue> {
     this.#deduplication ??= new Deduplication(this.#queue, this.#dependencies)
     if (this.#deduplication.isDuplicate(message)) {
       this.#queue.machine.counts.duplicates += 1
-      this.#dependencies.refusals.record({ cause: 'duplicate', outcome: 'drop', queue: this.#queue.record })
+      this.#dependencies.refusals.record({ cause: 'duplicate', outcome: 'drop', queue: this.#queue.record }, message)
       return 'duplicate'
     }
 

@@ -208,8 +208,20 @@ export class DormantQueue {
     return (meta & MESSAGE_LOGGED) === 0 ? this.positionAt(slot) : undefined
   }
 
-  /** O(log n). */
+  /** Up to `max` ascending indexes from `from` on. */
+  indexesFrom(from: number, max: number): readonly LogIndex[] {
+    const first = this.#firstSlotFrom(from)
+    const length = Math.min(max, this.size - first)
+    return Array.from({ length }, (_, i) => this.#messages?.[(first + i) * FIELDS] as LogIndex) // Below `size`.
+  }
+
   #slotOf(index: LogIndex): number | undefined {
+    const slot = this.#firstSlotFrom(index)
+    return this.#messages?.[slot * FIELDS] === index ? slot : undefined
+  }
+
+  /** The slot of the first message at or above `index`, or `size`. O(log n). */
+  #firstSlotFrom(index: number): number {
     const messages = this.#messages ?? []
     let [start, end] = [0, this.size]
     while (start < end) {
@@ -218,7 +230,7 @@ export class DormantQueue {
         start = middle + 1 // middle < size.
       else end = middle
     }
-    return messages[start * FIELDS] === index ? start : undefined
+    return start
   }
 
   holds(index: LogIndex): boolean {
@@ -273,7 +285,7 @@ export class DormantQueue {
     // No confirm may depend on a queue whose definition is not stored yet.
     if (isConfirmed && record.durable && !this.#dependencies.isStored(this.uid)) return 'mustWake'
     if (extensionHook.discards(record.vhost, message)) {
-      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: record })
+      this.#dependencies.refusals.record({ cause: 'superseded', outcome: 'drop', queue: record }, message)
       return 'discarded'
     }
 
@@ -328,6 +340,7 @@ export class DormantQueue {
     counts.pastPublished += 1
     if ((flags & MESSAGE_LOGGED) !== 0) counts.pastDiskWrites += 1
     counts.trends.appended(this.uid)
+    if (message.isDeadLetter) counts.deaths.received(this.uid, message, this.counts.acknowledged, time.wallMs)
     if (this.size === 1) counts.dormantBacklogs.count(this.record, 1)
     dormantTotals.messages += 1
     dormantTotals.bytes += metaBytes(meta)

@@ -387,6 +387,10 @@ export class LocalQueue {
     }
     const { bodyBytes, ttlMs, selected, runLength } = message
     if (selected === 0) this.#dependencies.messageLog.countFor(this.uid, message.runRecordBytes, runLength)
+    if (message.isDeadLetter) {
+      const { counts, time } = this.#dependencies
+      counts.deaths.received(this.uid, message, this.machine.counts.acknowledged, time.wallMs)
+    }
     const priority = priorityLevel(message.priority, this.#record.settings.hasStrictPriorities === true)
     if (isOverflow) {
       this.machine.enqueueRefused(position, bodyBytes, flags)

@@ -305,7 +305,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     if (!this.#queues.has(queue.uid)) return
     this.remove(queue)
     this.times.forget(queue.uid)
-    this.counts.trends.forget(queue.uid)
+    this.counts.forget(queue.uid)
   }
 
   /** Removes the queue from the open ones. */

@@ -23,7 +23,13 @@ const MENU: readonly (readonly MenuEntry[])[] = [
     { to: 'channels', title: 'Channels', icon: 'channels' },
     { to: 'consumers', title: 'Consumers', icon: 'consumers' },
     { to: 'mqtt', title: 'MQTT', icon: 'mqtt', also: ['mqtt-retained'] },
-    { to: 'refusals', title: 'Nacks and drops', icon: 'warning', keywords: 'disconnects refusals rejected' },
+    {
+      to: 'refusals',
+      title: 'Nacks and drops',
+      icon: 'warning',
+      keywords: 'disconnects refusals rejected',
+      also: ['find-message'],
+    },
     {
       to: 'cluster',
       title: 'Cluster',

@@ -1,5 +1,6 @@
 /**
- * The search dialog (Ctrl-K or `/`). It finds objects, pages and actions; `purge orders` opens the purge confirmation.
+ * The search dialog (Ctrl-K or `/`). It finds objects, pages and actions, and offers to find a message by the text.
+ * `purge orders` opens the purge confirmation.
  */
 
 import { signal } from '@preact/signals'
@@ -9,7 +10,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { confirmQueueAction } from '../pages/queues/queue-confirmations.ts'
 import { Icon } from '../parts/icon.tsx'
 import { Name } from '../parts/name.tsx'
-import { go } from '../state/address-bar.ts'
+import { address, go } from '../state/address-bar.ts'
 import { callApi } from '../state/api.ts'
 import { mayAccess } from '../state/permissions.ts'
 import { theme } from '../state/settings.ts'
@@ -34,21 +35,13 @@ export function SearchDialog(): JSX.Element | null {
 function Open(): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null)
   const [text, setText] = useState('')
-  const [objects, setObjects] = useState<readonly FoundObject[]>([])
   const [at, setAt] = useState(0)
   useLayoutEffect(() => dialog.current?.showModal(), []) // A layout effect, so that the dialog receives the next keystroke.
   const { action, name } = parseCommand(text)
-  useEffect(() => {
-    const timer = setTimeout(() => {
-      if (name === '') setObjects([])
-      else
-        void callApi<readonly FoundObject[]>('api/search', { query: { q: name.slice(0, 255) } }).then(setObjects, () =>
-          setObjects([]),
-        )
-    }, TYPING_MS)
-    return () => clearTimeout(timer)
-  }, [text])
-  const entries = [...actions(text), ...objects.flatMap((object) => entryOf(object, action))]
+  const { objects, isCurrent } = useObjects(name)
+  const matches = [...actions(text), ...objects.flatMap((object) => entryOf(object, action))]
+  // These entries wait for the objects, so that a quick Enter after the name of a queue starts no search for a message.
+  const entries = [...matches, ...(isCurrent && action === undefined ? messageSearches(name) : [])]
   const close = (): void => {
     isSearchOpen.value = false
   }
@@ -70,14 +63,14 @@ function Open(): JSX.Element {
   return (
     <dialog ref={dialog} class="finder" aria-label="Search" onClose={close}>
       <label class="filter">
-        <span class="unseen">Search queues, exchanges, users and pages</span>
+        <span class="unseen">Search queues, exchanges, users, pages and message IDs</span>
         <Icon name="search" />
         <input
           role="combobox"
           aria-expanded={entries.length > 0}
           aria-controls="found"
           aria-activedescendant={entries.length > 0 ? `found-${at}` : undefined}
-          placeholder="Search queues, exchanges, users and pages"
+          placeholder="Search queues, exchanges, users, pages and message IDs"
           value={text}
           onKeyDown={press}
           onInput={({ currentTarget }) => {
@@ -101,13 +94,36 @@ function Open(): JSX.Element {
           </div>
         ))}
       </div>
-      {text !== '' && entries.length === 0 ? (
+      {text !== '' && matches.length === 0 ? (
         <p class="quiet">
           {action === undefined ? 'No matches.' : `No matching queue that you are permitted to ${action}.`}
         </p>
       ) : null}
     </dialog>
   )
+}
+
+/** Keeps the objects of an earlier name until the node has answered for this one. */
+function useObjects(name: string): { readonly objects: readonly FoundObject[]; readonly isCurrent: boolean } {
+  const [answer, setAnswer] = useState<{ name: string; objects: readonly FoundObject[] }>({ name: '', objects: [] })
+  useEffect(() => {
+    let isWanted = true
+    const show = (objects: readonly FoundObject[]): void => {
+      if (isWanted) setAnswer({ name, objects })
+    }
+    const timer = setTimeout(() => {
+      if (name === '') show([])
+      else
+        void callApi<readonly FoundObject[]>('api/search', { query: { q: name.slice(0, 255) } }).then(show, () =>
+          show([]),
+        )
+    }, TYPING_MS)
+    return () => {
+      isWanted = false
+      clearTimeout(timer)
+    }
+  }, [name])
+  return { objects: answer.objects, isCurrent: answer.name === name }
 }
 
 type QueueAction = 'purge' | 'delete'
@@ -133,6 +149,22 @@ function entryOf(object: FoundObject, action: QueueAction | undefined): readonly
   return [{ kind: vhost === null ? kind : `${kind} in ${vhost}`, title, run: () => go(addressOfObject(object)) }]
 }
 
+function messageSearches(text: string): readonly Entry[] {
+  const entry = (field: string, title: string): Entry => ({
+    kind: 'message',
+    title: `Find by ${title}`,
+    run: () => go(hashOf(['find-message'], { vhost: vhostOfPage(), [field]: text })),
+  })
+  if (text === '') return []
+  const byId = [entry('message_id', 'message ID'), entry('correlation_id', 'correlation ID')]
+  return text.includes('=') ? [entry('header', 'header'), ...byId] : byId
+}
+
+function vhostOfPage(): string | undefined {
+  const { path, query } = address.value
+  return path.length === 3 ? path[1] : query['vhost']
+}
+
 function actions(text: string): readonly Entry[] {
   const pages = menu()
     .flat()
@@ -149,6 +181,7 @@ function actions(text: string): readonly Entry[] {
     { kind: 'action', title: 'Add an exchange', run: () => go(hashOf(['exchanges'], { form: 'add' })) },
   ]
   const others: readonly Entry[] = [
+    { kind: 'page', title: 'Find a message', run: () => go(hashOf(['find-message'], { vhost: vhostOfPage() })) },
     ...(mayAccess('configure') ? additions : []),
     ...(['light', 'dark'] as const).map((name) => ({
       kind: 'action',

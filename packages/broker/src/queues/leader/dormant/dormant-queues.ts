@@ -187,7 +187,7 @@ export class DormantQueues {
     handle.hasSteppedDown = true
     handle.abandonMoves()
     this.#local.times.forget(record.uid)
-    this.#local.counts.trends.forget(record.uid)
+    this.#local.counts.forget(record.uid)
     return dormantAfterStepDown(record, dormant)
   }
 
@@ -259,7 +259,7 @@ export class DormantQueues {
     dormant.forEachMessage((_, position) => messageLog.releaseFrom(uid, position))
     messageLog.releaseQueue(uid)
     times.forget(uid)
-    counts.trends.forget(uid)
+    counts.forget(uid)
   }
 
   /** A deduplicating exchange was declared or deleted, so the queues with ids wake soon and forget the obsolete ones. */

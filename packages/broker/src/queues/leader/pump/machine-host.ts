@@ -12,7 +12,7 @@ import {
   type Scheduler,
   WORK,
 } from '@warren/kernel'
-import { isTransactionQueue, type QueueRecord } from '@warren/model'
+import { isDelayQueue, isTransactionQueue, type QueueRecord } from '@warren/model'
 import {
   type Ending,
   MESSAGE_LOGGED,
@@ -24,7 +24,7 @@ import {
   QueueMachine,
 } from '@warren/queue'
 import type { StoredTotals } from '@warren/resources'
-import { type Content, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
+import { type Content, DEATH_REASONS, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
 import type { Tracer } from '../../../tracing/tracer.ts'
@@ -32,6 +32,7 @@ import type { Turn } from '../../../turn.ts'
 import type { AnnotationNotes } from '../../records/notes/annotation-notes.ts'
 import { NOTES, type Note } from '../../records/notes/note-kinds.ts'
 import { returnsNote, returnsText } from '../../records/notes/return-notes.ts'
+import { DroppedMessage } from './dropped-message.ts'
 import { applyRateLimit, orderOf, priorityIn, rulesOf } from './machine-settings.ts'
 import { MessageWaits, type WaitDependencies } from './message-waits.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
@@ -106,6 +107,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
   /** The messages that have left with the closed queue, and of which the running backups have yet to learn. */
   #unreportedCount = 0
   #hasCountedDeadLetters = false
+  #dropped: DroppedMessage | undefined = undefined
   #awaitingReports: (() => void)[] | undefined = undefined
 
   constructor(queue: PumpedQueue, annotations: AnnotationNotes, dependencies: HostDependencies, counts?: QueueCounts) {
@@ -227,7 +229,8 @@ export class MachineHost implements QueueHost<LocalRequest> {
     const { messageLog, watchEndings, departureListeners } = this.#dependencies
     const isWatched = departureListeners.length > 0 || this.traces !== undefined || watchEndings !== undefined
     if (isWatched) this.#reportToWatchers(run, ending)
-    if (ending !== 'acknowledged') for (let i = 0; i < run.count; i += 1) this.#countEnding(ending)
+    if (ending !== 'acknowledged')
+      for (let i = 0; i < run.count; i += 1) this.#countEnding(ending, run.positions[i] as Position) // i < count.
     if (this.end === undefined) this.#recordSettled(run)
     if (this.end !== 'steppedDown') messageLog.releaseRunFrom(this.#queue.uid, run.positions, run.count)
     if (this.#hasCountedDeadLetters) this.countDeadLetters()
@@ -260,13 +263,42 @@ export class MachineHost implements QueueHost<LocalRequest> {
     }
   }
 
-  #countEnding(ending: Exclude<Ending, 'acknowledged'>): void {
+  #countEnding(ending: Exclude<Ending, 'acknowledged'>, position: Position): void {
+    if (ending === 'purged' || ending === 'deleted') return
     const { counts, refusals } = this.#dependencies
+    const { record } = this
     const { isDeadLettering } = this.machine.endings
-    counts.ended(this.record.settings.type, ending, isDeadLettering)
+    // The queue of a delayed exchange passes a due message on by letting it expire.
+    if (ending === 'expired' && isDelayQueue(record.name)) return
+    counts.ended(record.settings.type, ending, isDeadLettering)
 
-    const isDropped = ending === 'damaged' || (ending !== 'purged' && ending !== 'deleted' && !isDeadLettering)
-    if (isDropped) refusals.record({ cause: DROP_CAUSES[ending], outcome: 'drop', queue: this.record })
+    // The counts of a closed queue have been forgotten. A message that `retain-dropped` keeps counts as dropped.
+    if (this.end === undefined) {
+      if (ending === 'damaged') counts.deaths.dropped(record.uid, ending)
+      else if (record.settings.deadLetterExchange === undefined)
+        counts.deaths.dropped(record.uid, DEATH_REASONS[ending])
+      else counts.deaths.deadLettered(record.uid, DEATH_REASONS[ending])
+    }
+
+    if (ending !== 'damaged' && isDeadLettering) return
+    const message = ending === 'damaged' ? undefined : this.#droppedAt(position)
+    refusals.record({ cause: DROP_CAUSES[ending], outcome: 'drop', queue: record }, message)
+  }
+
+  /** As in `DeadLetterSource`. */
+  countUnroutable(index: LogIndex): void {
+    const { counts, refusals } = this.#dependencies
+    if (this.end === undefined) counts.deaths.dropped(this.#queue.uid, 'unroutable')
+
+    const { table } = this.machine.endings
+    const message = table.find(index) ? this.#droppedAt(table.takenPosition as Position) : undefined
+    const detail = 'the dead-lettered message reached no queue'
+    refusals.record({ cause: 'unroutable', outcome: 'drop', queue: this.record, detail }, message)
+  }
+
+  #droppedAt(position: Position): DroppedMessage {
+    this.#dropped ??= new DroppedMessage(this.#dependencies.messageLog)
+    return this.#dropped.at(position)
   }
 
   /** Reports the part of the queue's stored bytes that waits for a dead-letter target. */

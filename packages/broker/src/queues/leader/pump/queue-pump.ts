@@ -338,6 +338,10 @@ export class QueuePump implements TurnMember {
     return this.#host.annotated(index, stored)
   }
 
+  countUnroutable(index: LogIndex): void {
+    this.#host.countUnroutable(index)
+  }
+
   revokeExpiry(index: LogIndex): void {
     if (this.#host.end !== undefined) return
     this.#machine.revokeExpiry(index)

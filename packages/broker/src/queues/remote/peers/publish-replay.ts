@@ -205,7 +205,7 @@ export class ReplaySender implements ConfirmParts {
       const hasArrived = this.#hasEndedInOrder || number <= this.#everReported
       // This node is stopping if it keeps the copy, so no client is left to ask for the outcome.
       if (!hasArrived && waiting.keep(targets, copies.found, { peer: lane.peer, incarnation, number })) continue
-      if (tracker !== undefined || !hasArrived) failPart(refusals, tracker, copies.takenSeqNo, { cause })
+      if (tracker !== undefined || !hasArrived) failPart(refusals, tracker, copies.takenSeqNo, { cause }, copies.found)
     }
     this.received(copies.next - 1)
   }

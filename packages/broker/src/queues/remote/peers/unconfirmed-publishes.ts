@@ -3,7 +3,7 @@
  * and settle in any order; the head of the ring advances past settled ones. Records are stored in slabs, which return
  * to the pool when all their records have settled. The rings that get the same publish can refer to one record.
  */
-import { MessageRef } from '@warren/kernel'
+import { contentStartOf, MessageRef, type RefusedMessage } from '@warren/kernel'
 import type { BufferPool } from '@warren/storage'
 import { type ConfirmParts, deferPart } from '../../../confirm-parts.ts'
 
@@ -180,6 +180,14 @@ export class UnconfirmedPublishes {
     this.foundFlags = this.#integer(slot, FLAGS)
     this.foundOrigin = this.#numbers[slot * FIELDS + ORIGIN] as number
     return true
+  }
+
+  /** The content of an unsettled publish that is in memory. After `take`, it is valid until any ring adds a publish. */
+  contentOf(sequence: number): RefusedMessage | undefined {
+    const slot = sequence & (this.#slabs.length - 1)
+    const slab = this.#slabs[slot]
+    if (slab === undefined || slab === PAGED_OUT || sequence < this.#oldest || sequence >= this.#next) return undefined
+    return { source: slab.buffer, contentStart: contentStartOf(slab.buffer, this.#integer(slot, START)) }
   }
 
   /** The epoch of the first send of an unsettled publish, or 0. */

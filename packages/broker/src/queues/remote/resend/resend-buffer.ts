@@ -181,7 +181,7 @@ export class ResendBuffer implements GateWaiter {
       return
     }
     if (!this.takesPublishes) {
-      this.#refuse(tracker, seqNo)
+      this.#refuse(tracker, seqNo, message)
       return
     }
 
@@ -476,8 +476,8 @@ export class ResendBuffer implements GateWaiter {
     return { cause, queue: this.#record }
   }
 
-  #refuse(tracker: ConfirmParts | undefined, seqNo: number): void {
-    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure('leaderUnreachable'))
+  #refuse(tracker: ConfirmParts | undefined, seqNo: number, message?: MessageRef): void {
+    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure('leaderUnreachable'), message)
   }
 
   /** Without a `failure`, the publishes are confirmed. */
@@ -490,12 +490,14 @@ export class ResendBuffer implements GateWaiter {
     if (answerGate !== undefined) window?.gate.forget(this)
 
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
+      const message = failure === undefined ? undefined : unconfirmed.contentOf(sequence)
       if (!unconfirmed.take(sequence)) continue
-      const { takenTracker, takenSeqNo } = unconfirmed
+      const { takenTracker, takenSeqNo, takenBytes } = unconfirmed
       unconfirmed.takenTracker = undefined // It would keep a closed connection in memory.
-      this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
-      if (failure !== undefined) failPart(this.#resendBuffers.refusals, takenTracker, takenSeqNo, failure)
-      else takenTracker?.partDone(takenSeqNo)
+      // The release may resume a publisher, whose next message overwrites the content. So a failure is reported first.
+      if (failure !== undefined) failPart(this.#resendBuffers.refusals, takenTracker, takenSeqNo, failure, message)
+      this.#resendBuffers.release(this.#vhostPart, takenBytes)
+      if (failure === undefined) takenTracker?.partDone(takenSeqNo)
     }
     window?.leave()
     answerGate?.open()

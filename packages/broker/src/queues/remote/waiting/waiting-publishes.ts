@@ -502,7 +502,7 @@ export class WaitingPublishes {
       if (oldest === undefined) return undefined
       const { record, pendingReturn, deferred } = oldest
       if (cause === undefined) deferred?.partDone()
-      else if (pendingReturn === undefined) failPart(refusals, deferred, 0, { cause, queue })
+      else if (pendingReturn === undefined) failPart(refusals, deferred, 0, { cause, queue }, messageOf(oldest))
       else this.#reportMiss(messageOf(oldest), pendingReturn, deferred, { cause, queue })
       return turn.costOf(WORK.record + (pendingReturn === undefined ? 0 : copyUnits(record.length)))
     })
@@ -515,7 +515,7 @@ export class WaitingPublishes {
     deferred: DeferredParts | undefined,
     failure: PartFailure,
   ): void {
-    failPart(this.#options.refusals, deferred, 0, failure)
+    failPart(this.#options.refusals, deferred, 0, failure, message)
     if (pendingReturn === undefined) return
     pendingReturn.queueCount -= 1
     // A mandatory message is returned only if all its queues have dropped it.

@@ -13,6 +13,7 @@ import { Failure, Loading, Notice } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { useLive } from '../../state/live.ts'
+import { exchangePart, hashOf } from '../../text/address.ts'
 
 const DEPENDENCIES = ['nodes', 'vhosts', 'users'] as const
 
@@ -76,6 +77,19 @@ const EVENT_COLUMNS: readonly Column<RefusalRow>[] = [
       vhost === null || queue === null ? <Name text={queue ?? ''} /> : <QueueLink vhost={vhost} name={queue} />,
   },
   {
+    id: 'message_id',
+    title: 'Latest message',
+    cell: ({ exchange, routing_key: key, message_id: id }) =>
+      exchange === null ? null : (
+        <>
+          <Name text={id ?? ''} />
+          <div class="quiet">
+            <Name text={`${exchangePart(exchange)}: ${key}`} />
+          </div>
+        </>
+      ),
+  },
+  {
     id: 'connection',
     title: 'Client',
     cell: ({ client_name: name, connection }) => (
@@ -100,6 +114,9 @@ export function RefusalsPage(): JSX.Element {
       <header class="page-head">
         <h1>Nacks, drops and disconnects</h1>
         <div class="actions">
+          <a class="button" href={hashOf(['find-message'], { vhost: address.value.query['vhost'] })}>
+            Find a message
+          </a>
           <VhostChoice />
         </div>
       </header>

@@ -154,6 +154,15 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         ? `A queue behind the dead-letter exchange '${exchange}' is full or unavailable, or no queue is bound. Drain it, raise its length limit, start its node, or add a binding.`
         : 'The queue that keeps dropped messages is unavailable. Check that a majority of the nodes is running.',
   }),
+  dead_letters_growing: ({ received, messages_ready: count }) => ({
+    title: `dead-letter queue is growing: ${counted(number(received), 'message')} received, ${ready(count)}`,
+    advice:
+      'The dead-letter history of each message names its queue and the reason. Fix the cause, and then move the messages back to their origin, or purge them.',
+  }),
+  messages_discarded: ({ dropped, meaning, remedy }) => ({
+    title: `messages are being discarded (at least ${countText(dropped)} so far)`,
+    advice: `${String(meaning)} ${String(remedy)} If this is intended, mute the finding.`,
+  }),
   unroutable_retained: ({ messages, source }) => ({
     title: `retaining ${counted(number(messages), 'message')} that '${String(source)}' could route to no queue`,
     advice:
@@ -360,6 +369,7 @@ const LABELS = new Map<string, string>([
   ['sync_paused', 'synchronisation paused'],
   ['slow_consumers', 'slow consumers'],
   ['dead_letters_blocked', 'DLX blocked'],
+  ['messages_discarded', 'discarding'],
   ['unroutable_retained', 'unroutable messages'],
   ['shovel_down', 'not moving messages'],
   ['link_down', 'not moving messages'],

@@ -108,6 +108,7 @@ function Advice({ finding, consequences = [], isPartial = false, canMute = true 
 /** For each finding type, a link to the queue tab that shows the evidence. */
 const OFFERS = new Map<string, readonly [text: string, tab: string]>([
   ['stuck', ['View consumers', 'clients']],
+  ['dead_letters_growing', ['View messages', 'messages']],
   ['redelivery_loop', ['View messages', 'messages']],
   ['single_active_consumer', ['View consumers', 'clients']],
   ['burst', ['View publishers', 'clients']],
@@ -123,10 +124,10 @@ function Offer({
   readonly place: readonly string[]
 }): JSX.Element | null {
   const { type, object } = finding
-  if (type === 'publishes_nacked' && 'vhost' in object)
+  if ((type === 'publishes_nacked' || type === 'messages_discarded') && 'vhost' in object)
     return (
       <a class="offer" href={hashOf(['refusals'], { vhost: object.vhost, queue: object.name })}>
-        View nacks
+        {type === 'publishes_nacked' ? 'View nacks' : 'View drops'}
       </a>
     )
   const [text, tab] = OFFERS.get(finding.type) ?? []

@@ -20,6 +20,10 @@ const REASONS: Readonly<Record<string, string>> = {
   delivery_limit: 'exceeded the delivery limit',
 }
 
+export function deathText(reason: string): string {
+  return (Object.hasOwn(REASONS, reason) ? REASONS[reason] : undefined) ?? `dead-lettered (${reason})`
+}
+
 /** Returns the entries oldest first, or none if the header is missing or malformed. */
 export function deathsOf(headers: Table): readonly Death[] {
   const found = headers['x-death']
@@ -29,10 +33,9 @@ export function deathsOf(headers: Table): readonly Death[] {
     .map((entry) => {
       const { queue, reason, count, time, exchange } = entry
       const keys = entry['routing-keys']
-      const how = Object.hasOwn(REASONS, word(reason)) ? REASONS[word(reason)] : undefined
       return {
         queue: word(queue),
-        how: how ?? `dead-lettered (${word(reason)})`,
+        how: deathText(word(reason)),
         count: typeof count === 'number' ? count : 1,
         atMs: typeof time === 'number' ? stampMs(time) : undefined,
         exchange: word(exchange),

@@ -201,7 +201,7 @@ function Search({ wanted, isStream, onAgain }: SearchProps): JSX.Element {
 type SearchFieldProps = { readonly [Name in 'name' | 'label' | 'value' | 'placeholder']: string }
 
 /** Updates from the URL without remounting, so that the field keeps the focus after Enter. */
-function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX.Element {
+export function SearchField({ name, label, value, placeholder }: SearchFieldProps): JSX.Element {
   const input = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => {
     if (input.current !== null) input.current.value = value

@@ -404,6 +404,8 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
             Recent events
           </a>,
         ],
+        ['Dropped', reasonsText(queue.messages_dropped)],
+        ['Dead-lettered', reasonsText(queue.messages_dead_lettered)],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operator policy', link(operators, 'operator')] : undefined,
@@ -413,6 +415,14 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
       ]}
     />
   )
+}
+
+/** Undefined if all counts are 0. */
+function reasonsText(counts: Readonly<Record<string, number>> = {}): string | undefined {
+  const texts = Object.entries(counts).flatMap(([reason, count]) =>
+    count === 0 ? [] : `${reason}: ${countText(count)}`,
+  )
+  return texts.length === 0 ? undefined : texts.join(', ')
 }
 
 function policyFacts({

@@ -203,7 +203,7 @@ export class PeerClient implements ConsumerPeer {
 
   #publishSelected(count: number, message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (!this.#lane.isOpen) {
-      failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' })
+      failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' }, message)
       return
     }
     if (message.mayWait) this.#replay.publish(this.#targets, count, message, tracker, seqNo)

@@ -28,7 +28,15 @@
  */
 
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Refusals, type Result } from '@warren/kernel'
+import {
+  type LogIndex,
+  MessageRef,
+  type NodeId,
+  type QueueUid,
+  type Refusals,
+  type RefusedMessage,
+  type Result,
+} from '@warren/kernel'
 import { SettleRanges } from '@warren/queue'
 import type { FlowGate, GateWaiter } from '@warren/resources'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
@@ -179,8 +187,11 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#scheduleFlush()
   }
 
-  partFailed(sequence: number, failure: PartFailure): void {
+  partFailed(sequence: number, failure: PartFailure, message?: RefusedMessage): void {
     if (this.#isClosed || !this.#parts.failed(sequence)) return
+    // The peer records the nack, but has kept no copy of the message.
+    const { cause, queue, limit: detail } = failure
+    if (message !== undefined) this.#refusals.record({ cause, outcome: 'nack', queue, detail, count: 0 }, message)
     this.#refused.add(sequence, encodeFailure(failure))
     this.#scheduleFlush()
   }
@@ -251,9 +262,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
     const { failure } = targets
     const parts = this.#publisher.publishTo(targets, message)
-    message.dropSource()
-    if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure)
+    if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure, message)
     else if (isAnswered) this.#parts.await(this, sequence, parts)
+    message.dropSource()
     this.considerFlow()
     return failure === undefined ? 'accepted' : 'refused'
   }
