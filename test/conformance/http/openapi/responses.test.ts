@@ -98,6 +98,7 @@ async function connectClients(): Promise<void> {
   await channel.consume('super-0', () => {}, { arguments: { 'x-stream-group': 'group' } })
   channel.publish('delayed', '', Buffer.from('m'), { headers: { 'x-delay': 600_000 } })
   channel.publish('transactional', '', Buffer.from('m'), { headers: { 'x-transaction-id': 'id' } })
+  channel.sendToQueue('absent', Buffer.from('m'), { messageId: 'lost' })
   for (const queue of ['dropping', 'quorum', 'super-0', 'q'])
     for (let i = 0; i < 9; i += 1) channel.sendToQueue(queue, Buffer.from('m'), { headers: { i }, persistent: true })
   await channel.waitForConfirms()
@@ -232,6 +233,7 @@ test('every GET responds as documented for each kind of object, as a page, with 
     if (known.includes('/lengths_age"')) queries.push(SAMPLES.join('&'))
     if (known.includes('"memory"')) queries.push('memory=true')
     if (known.includes('"q"')) queries.push('q=q')
+    if (known.includes('"message_id"')) queries.push('header=i', 'message_id=lost')
     const id = route.includes('/jobs') ? (await get('/jobs'))[0].id : 'id'
     for (const name of route.includes('{name}') ? objects.find(([paths]) => paths.test(route))[1] : [''])
       for (const query of queries) await check(route, { name, query, index, id })
