@@ -30,7 +30,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     const first = await channel.get('orders')
     await page.getByRole('banner').getByRole('button', { name: 'Search' }).click()
-    await page.getByRole('combobox').fill(ID)
+    await page.getByRole('dialog').getByRole('combobox').fill(ID)
     await page.getByRole('option', { name: /^Find by message ID/ }).click()
     await row('In queues', /^orders unacknowledged/).waitFor()
 
