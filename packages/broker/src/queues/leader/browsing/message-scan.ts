@@ -6,7 +6,6 @@ import type { LogIndex, Position } from '@warren/kernel'
 import type { QueueMachine } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { LocalRequest } from '../../../queue-operations.ts'
-import type { DormantQueue } from '../dormant-queue.ts'
 
 /** A step takes some tens of microseconds. */
 const STEP_MESSAGES = 64
@@ -17,9 +16,15 @@ export type ContentTest = (source: Buffer, start: number) => boolean
 /** `pagedOut`: call `fetch` before the next step. `gone`: this node no longer leads the queue. */
 export type ScanStep = 'more' | 'pagedOut' | 'done' | 'gone'
 
+/** As in `DormantQueue`. */
+interface DormantBacklog {
+  indexesFrom(from: number, max: number): readonly LogIndex[]
+  positionOf(index: LogIndex): Position | undefined
+}
+
 /** The queue may fall asleep or wake between two steps. */
 interface ScannedQueue {
-  readonly dormant: DormantQueue | undefined
+  readonly dormant: DormantBacklog | undefined
   awake(): { readonly machine: QueueMachine<LocalRequest> }
 }
 
