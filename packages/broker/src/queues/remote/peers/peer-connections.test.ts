@@ -65,7 +65,12 @@ function connected() {
     resendBuffers: part('resend'),
     streams: part('streams'),
   }
-  const links = new PeerConnections({ refusals: { record() {} }, ...options, messageLog: { unsyncedBytes: 0 }, unsyncedBytesMax: 1 })
+  const links = new PeerConnections({
+    refusals: { record() {} },
+    ...options,
+    messageLog: { unsyncedBytes: 0 },
+    unsyncedBytesMax: 1,
+  })
   const receive = (received) => links.onBatch(B, batchOf(77, 1, received))
   const sent = () => {
     time.advance(100)
