@@ -1,5 +1,6 @@
 import * as fc from 'fast-check'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { NumberMap } from './number-map.ts'
 import { PositionTable } from './position-table.ts'
 
 const indexes = fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }))
@@ -136,4 +137,41 @@ test('a table holds many indexes that are far apart', () => {
   const sparse = Array.from({ length: 400 }, (_, index) => 1 + 1000 * index)
 
   expect([...tableOf(sparse).sortedIndexes()]).toEqual(sparse)
+})
+
+test('a search from outside the range of a table does not sort its pages', () => {
+  const table = tableOf(Array.from({ length: 1000 }, (_, at) => 1000 + at))
+  const sorting = vi.spyOn(NumberMap.prototype, 'sortedKeys')
+  onTestFinished(() => sorting.mockRestore())
+
+  expect(table.near(5000, false, 2)).toEqual([])
+  expect(table.near(1, true, 2)).toEqual([])
+  expect(table.near(1, false, 2)).toEqual([1000, 1001])
+  expect(table.near(5000, true, 2)).toEqual([1999, 1998])
+  expect(sorting).not.toHaveBeenCalled()
+})
+
+test('near agrees with a sorted list after any sets, takes and swaps', () => {
+  const small = fc.integer({ min: 1, max: 1000 })
+  fc.assert(
+    fc.property(fc.array(fc.tuple(small, small, fc.boolean(), fc.boolean())), (all) => {
+      let table = new PositionTable()
+      const model: number[] = []
+      for (const [index, from, isBackwards, takes] of all) {
+        if (takes && model.length > 0) table.take(model.splice(index % model.length, 1)[0])
+        else if (!model.includes(index)) {
+          table.set(index, 0, 0)
+          model.push(index)
+        }
+        if (from % 5 === 0) {
+          const other = new PositionTable()
+          other.swapWith(table)
+          table = other
+        }
+        const ahead = model.filter((one) => (isBackwards ? one <= from : one >= from))
+        ahead.sort((one, other) => (isBackwards ? other - one : one - other))
+        expect(table.near(from, isBackwards, 3)).toEqual(ahead.slice(0, 3))
+      }
+    }),
+  )
 })

@@ -69,6 +69,9 @@ export class PositionTable {
   #latestNumber = 0
   /** `#latest` is the only page, and is not in `#pages`. A short queue adds and drops that page for each message. */
   #hasUnlistedPage = false
+  /** No page has a number outside this range. Dropping a page does not narrow it, but sorting the pages does. */
+  #lowestNumber = 0
+  #highestNumber = 0
   /** The result of the last successful `take` or `find`. */
   takenPosition = 0
   takenMeta = 0
@@ -175,6 +178,8 @@ export class PositionTable {
     ;[this.#pages, other.#pages] = [other.#pages, this.#pages]
     ;[this.#freePageIndexes, other.#freePageIndexes] = [other.#freePageIndexes, this.#freePageIndexes]
     ;[this.#size, other.#size] = [other.#size, this.#size]
+    ;[this.#lowestNumber, other.#lowestNumber] = [other.#lowestNumber, this.#lowestNumber]
+    ;[this.#highestNumber, other.#highestNumber] = [other.#highestNumber, this.#highestNumber]
     for (const table of [this, other]) {
       table.#latest = undefined
       table.#latestNumber = 0
@@ -193,13 +198,16 @@ export class PositionTable {
   }
 
   /**
-   * Returns up to `max` indexes from `from` inclusive, in the given direction. O(max) if consecutive pages have
-   * them, and otherwise O(max + pages log pages).
+   * Returns up to `max` indexes from `from` inclusive, in the given direction. O(1) beyond the last page, O(max) if
+   * consecutive pages have them, and otherwise O(max + pages log pages).
    */
   near(from: number, isBackwards: boolean, max: number): number[] {
-    if (this.#size === 0) return []
-    const adjacent = this.#collect(this.#adjacentPageNumbers(from, isBackwards), from, isBackwards, max)
-    if (adjacent.length === max) return adjacent
+    const lowest = (this.#lowestNumber - 1) * PAGE_SLOTS
+    const highest = this.#highestNumber * PAGE_SLOTS - 1
+    if (this.#size === 0 || (isBackwards ? from < lowest : from > highest)) return []
+    const start = Math.min(Math.max(from, lowest), highest)
+    const adjacent = this.#collect(this.#adjacentPageNumbers(start, isBackwards), from, isBackwards, max)
+    if (adjacent.length === max || adjacent.length === this.#size) return adjacent
     const numbers = this.#sortedPageNumbers()
     return this.#collect(isBackwards ? numbers.reverse() : numbers, from, isBackwards, max)
   }
@@ -279,14 +287,20 @@ export class PositionTable {
 
   #sortedPageNumbers(): Float64Array {
     this.#listOnlyPage()
-    return this.#pageIndexes.sortedKeys()
+    const numbers = this.#pageIndexes.sortedKeys()
+    this.#lowestNumber = numbers[0] ?? 0
+    this.#highestNumber = numbers.at(-1) ?? 0
+    return numbers
   }
 
   #addPage(index: number): Page {
     const page = sparePages.pop() ?? newPage()
     this.#listOnlyPage()
     this.#latest = page
-    this.#latestNumber = pageNumber(index)
+    const number = pageNumber(index)
+    this.#latestNumber = number
+    if (this.#size === 0 || number < this.#lowestNumber) this.#lowestNumber = number
+    if (this.#size === 0 || number > this.#highestNumber) this.#highestNumber = number
     if (this.#size === 0) this.#hasUnlistedPage = true
     else this.#listLatestPage()
     return page
