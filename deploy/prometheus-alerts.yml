@@ -164,7 +164,7 @@ groups:
         annotations:
           summary: 'Dead-lettered or transactional messages cannot reach their queues'
           runbook: packages/docs/alerts.md#brokerroutingblocked
-      # These two findings last for five minutes after the last message, so a single one fires the alert.
+      # These two findings last for five minutes after the last message, so a short burst fires the alert.
       - alert: BrokerQueueDiscarding
         expr: sum without(instance, pod, type, code, severity) (rabbitmq_node_findings{type="messages_discarded", severity="warning"}) > 0
         for: 2m

@@ -93,6 +93,8 @@ test('a full queue discards the publishes without confirms that it refuses, but 
   ;(await connection.createChannel()).sendToQueue('full.dropping', Buffer.from('m'))
 
   await expect.poll(() => findings('full.')).toEqual(['full.dropping messages_discarded'])
+  expect((await queue('full.dropping')).messages_dropped.maxlen).toBe(1)
+  expect(await queue('full.nacking')).not.toHaveProperty('messages_dropped')
 })
 
 test('a dead-letter queue has a finding while it grows, and none after a purge', async () => {
@@ -116,8 +118,8 @@ test('a dead-letter queue has a finding while it grows, and none after a purge',
 test('a dead-letter queue grows also by expiry, and under a policy that gives it the same exchange', async () => {
   await declare('all.dead', to('all.dead'))
   await declare('all.work', { 'x-message-ttl': 0, ...to('all.dead') })
-  await send('all.work', 2)
-  await holds('all.dead', 2)
+  await send('all.work', 10)
+  await holds('all.dead', 10)
 
   expect(await findings('all.')).toEqual(['all.dead dead_letters_growing'])
 })
@@ -129,11 +131,13 @@ test('a retry loop through a queue with a TTL raises no finding, in either queue
   ]) {
     await declare(name, to(`${name}.wait`))
     await declare(`${name}.wait`, { 'x-message-ttl': ttlMs, ...to(name) })
-    await send(name, 1)
-    channel.reject(await channel.get(name), false)
+    await send(name, 10)
+    const taken = []
+    while (taken.length < 10) taken.push(await channel.get(name))
+    for (const message of taken) channel.reject(message, false)
   }
-  await holds('loop.slow.wait', 1)
-  await holds('loop.fast', 1)
+  await holds('loop.slow.wait', 10)
+  await holds('loop.fast', 10)
 
   expect(await findings('loop.')).toEqual([])
 })
@@ -159,13 +163,12 @@ test.each(['subscribed', 'polled'])('a dead-letter queue that is %s raises no fi
   await declare(`${how}.work`, { 'x-max-length': 0, ...to(`${how}.dead`) })
   await channel.prefetch(1)
   if (how === 'subscribed') await channel.consume(`${how}.dead`, () => {})
-  await send(`${how}.work`, 3)
+  await send(`${how}.work`, 12)
   if (how === 'polled') {
-    await holds('polled.dead', 3)
-    channel.ack(await channel.get('polled.dead'))
-    await expect.poll(async () => (await queue('polled.dead')).messages).toBe(2)
+    await holds('polled.dead', 12)
+    for (let taken = 0; taken < 3; taken += 1) channel.ack(await channel.get('polled.dead'))
   }
-  await holds(`${how}.dead`, 2)
+  await holds(`${how}.dead`, how === 'polled' ? 9 : 11)
 
   expect(await findings(`${how}.`)).toEqual([])
 })

@@ -238,6 +238,10 @@ export class FakeApp implements AppControl {
     return []
   }
 
+  discards(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }

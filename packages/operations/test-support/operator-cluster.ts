@@ -359,6 +359,7 @@ export class OperatorCluster {
       health: () => ({ state: 'healthy', part: undefined, isDemoted: false, syncMs: 0, oldestWriteMs: 0 }),
       peerLateness: none,
       vhostAlarms: none,
+      discards: none,
       streamDamage: none,
       futureStreams: none,
       unroutableLimit: () => 1_000_000_000,

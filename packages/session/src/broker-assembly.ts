@@ -130,6 +130,8 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     tracer,
     refusals,
   )
+  const { deaths } = directory.counts
+  refusals.watch((event) => deaths.refused(event, metadata.current, clock))
   const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
   const channelLog = options.log.scope('channel')
   let serial = 0

@@ -41,13 +41,6 @@ export function textHeaderOffset(buffer: Buffer, start: number, name: string): n
   return at + 5 <= end && at + 5 + readU32(buffer, at + 1) <= end ? at + 1 : -1
 }
 
-/** Whether the content has a string header with this name and value, both of which are ASCII. It allocates nothing. */
-export function hasTextHeader(buffer: Buffer, start: number, name: string, value: string): boolean {
-  const at = textHeaderOffset(buffer, start, name)
-  // The last byte of the length makes a short string of the value.
-  return at >= 0 && readU32(buffer, at) === value.length && isNamed(buffer, at + 3, value)
-}
-
 /** The offset of the value's type, or -1 if the frame has no such header. */
 function headerValueOffset(buffer: Buffer, frame: number, name: string): number {
   const flagsAt = frame + FLAGS_OFFSET

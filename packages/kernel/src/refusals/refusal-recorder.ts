@@ -2,6 +2,7 @@
  * Receives every nack, drop and close of one node. Each is recorded on one node only: a nack where its publisher is
  * connected, and a drop on the last node that knows of the message.
  */
+import type { QueueUid } from '../ids.ts'
 import type { Cause } from './causes.ts'
 
 /**
@@ -13,6 +14,8 @@ export type RefusalOutcome = 'nack' | 'drop' | 'close' | 'closeChannel' | 'cance
 export interface RefusedQueue {
   readonly vhost: string
   readonly name: string
+  /** Absent if only the name is known. */
+  readonly uid?: QueueUid
 }
 
 /** It refers to no connection, so it may be kept. `vhost` and `user` are empty until the client has logged in. */

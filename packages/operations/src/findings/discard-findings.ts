@@ -1,9 +1,9 @@
 /**
- * The finding about a queue that discards messages. Each node derives it from its history of refusals when it is asked,
- * so it also covers an empty queue, a stream, and the publishes without confirms that a full queue has refused.
+ * The finding about a queue that discards messages. Each node reports the discards that it has recorded, so the finding
+ * also covers an empty queue, a stream, and the publishes without confirms that a full queue has refused.
  */
-import { ARRIVAL_PAUSE_MS } from '@warren/broker'
-import { CAUSES, type Cause, type QueueName, type VhostName } from '@warren/kernel'
+import type { Discards } from '@warren/broker'
+import { CAUSES, type Cause } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
 import { deadLetterTargets } from '../effects/dead-letter-targets.ts'
 import type { Place } from '../node/node-control.ts'
@@ -11,35 +11,21 @@ import { type Finding, findingOf } from './finding.ts'
 import { withMergedRefusals } from './nack-findings.ts'
 import { isDeviceQueue } from './queue-purpose.ts'
 
-/** The finding ends this long after the last drop. An alert needs several scrapes to notice a single one. */
-const LAST_DROP_WITHIN_MS = 300_000
-
-/** A failure has a finding of its own, and a duplicate or the message of a deleted queue is not missed. */
-const DISCARDS: ReadonlySet<Cause> = new Set([
-  'maxLength',
-  'messageExpired',
-  'deliveryLimit',
-  'consumerRejected',
-  'storageLimit',
-  'streamRetention',
-  'unroutable',
-])
+/** The first copies of rejected messages have this long to return from their delay queue. */
+const RETRY_DELAY_MS_MAX = 60_000
 
 export function discardFindings({ app }: Place, wallMs = Date.now()): readonly Finding[] {
   const isDeadLetterTarget = deadLetterTargets(app.metadata)
-  // Symfony Messenger retries by publishing a copy to a delay queue, which soon expires, and rejecting the original.
-  const isRetriedByCopy = (queue: QueueRecord): boolean => {
-    const arrivals = app.ledQueue(queue.uid)?.deadLetterArrivals
-    if (arrivals === undefined || wallMs - arrivals.lastAtMs > ARRIVAL_PAUSE_MS) return isDeadLetterTarget(queue)
-    return arrivals.lastFailureAtMs === 0
-  }
+  // Symfony Messenger retries by publishing a copy to a delay queue, and rejecting the original. The last attempt has no
+  // copy, so as few as half of the rejected messages return.
+  const isRetriedByCopy = (queue: QueueRecord, { count, expiredArrivals, firstAtMs }: Discards): boolean =>
+    2 * expiredArrivals >= count || (wallMs - firstAtMs <= RETRY_DELAY_MS_MAX && isDeadLetterTarget(queue))
 
-  const findings = [...app.clients.refusalHistory.entries()].flatMap((entry) => {
-    const { cause, outcome, count, firstAtMs, lastAtMs } = entry
-    if (outcome !== 'drop' || !DISCARDS.has(cause) || wallMs - lastAtMs > LAST_DROP_WITHIN_MS) return []
-    const queue = app.metadata.queue(entry.vhost as VhostName, entry.queue as QueueName) // The names are only looked up.
+  const findings = app.discards(wallMs).flatMap((discards) => {
+    const { uid, cause, count, firstAtMs, lastAtMs } = discards
+    const queue = app.metadata.queueByUid(uid)
     if (queue === undefined || isMeantToDiscard(queue, cause)) return []
-    if (cause === 'consumerRejected' && isRetriedByCopy(queue)) return []
+    if (cause === 'consumerRejected' && isRetriedByCopy(queue, discards)) return []
 
     const { meaning, remedy } = CAUSES[cause]
     const facts = { dropped: count, last_drop_at: lastAtMs, cause, meaning, remedy }

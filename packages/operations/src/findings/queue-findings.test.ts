@@ -276,3 +276,29 @@ test.each([
   expect(type).toBe('no_consumers')
   expect(facts.abandoned_by_shovel).toBe(expected)
 })
+
+const OWN_EXCHANGE = { deadLetterExchange: 'dlx' }
+const EXPIRED = { hasFailure: false }
+
+test.each([
+  ['ten failures', true, {}],
+  ['nine failures', false, { arrivals: { count: 9 } }],
+  ['failures that ended five minutes ago', false, { arrivals: { lastAtMs: -300_001 } }],
+  ['failures that a job takes as fast', false, { arrivals: { count: 500, lowestReady: 95 } }],
+  ['failures and a consumer', false, { numbers: { consumers: 1 } }],
+  ['failures after an earlier delivery', true, { numbers: { delivered: 1, acknowledged: 1 }, settings: OWN_EXCHANGE }],
+  ['failures in a wait queue', false, { settings: { ...OWN_EXCHANGE, messageTtlMs: 1 }, passesOn: true }],
+  ['the messages of a delay queue', false, { arrivals: EXPIRED }],
+  ['the retries of a work queue', false, { arrivals: EXPIRED, settings: OWN_EXCHANGE, passesOn: true }],
+  ['expired messages at the end of a dead-letter route', true, { arrivals: EXPIRED, settings: OWN_EXCHANGE }],
+])('a queue that has received %s is a growing dead-letter queue: %s', (_, isGrowing, queue) => {
+  const state = {
+    record: { vhost: '/', name: 'q', settings: { ...queue.settings } },
+    numbers: { ...IDLE_STATISTICS, messagesReady: 100, ...queue.numbers },
+    lost: [],
+    deadLetterArrivals: { firstAtMs: 0, lastAtMs: 0, count: 10, hasFailure: true, lowestReady: 90, ...queue.arrivals },
+  }
+  const leadsToQueue = () => queue.passesOn === true
+  const context = { wallMs: 0, leadsToQueue, isDeadLetterTarget: () => true, hasExpiringHead: () => false }
+  expect(flowFindings(state, context).some(({ type }) => type === 'dead_letters_growing')).toBe(isGrowing)
+})

@@ -1,6 +1,6 @@
 /** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
-import { ARRIVAL_PAUSE_MS, BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
+import { BURST_FACTOR, type QueueTrend, SERIES_PAUSE_MS, type StreamDamageFacts } from '@warren/broker'
 import { COMMIT_QUEUE, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
 import { isBacklogName } from '@warren/shovel'
 import type { LeaderQueueState } from '../node/node-reports.ts'
@@ -17,6 +17,8 @@ const DAMAGED_RANGES_MAX = 20
 const BLOCKING_QUEUES_MAX = 10
 /** A shovel's queue is reported from this part of its limit on, so that the warning comes before the first nack. */
 const FULL_PART = 0.8
+/** Fewer dead-lettered messages in a series are single failures, which a dead-letter queue exists to keep. */
+const DEAD_LETTER_GROWTH_MIN = 10
 
 export interface QueueContext {
   readonly wallMs: number
@@ -110,22 +112,19 @@ const MESSAGE_CHECKS: readonly Check[] = [
 ]
 
 /** Dead-lettered messages collect in a queue that is neither consumed nor part of a retry or a delay. */
-const deadLettersGrowing: Check = (
-  { record, numbers, trend, deadLetterArrivals: arrivals },
-  { wallMs, leadsToQueue },
-) => {
-  if (arrivals === undefined || wallMs - arrivals.lastAtMs > ARRIVAL_PAUSE_MS) return undefined
-  if (numbers.messagesReady === 0 || numbers.consumers > 0 || roleOf(record.name).isInternal) return undefined
-  const isPolled = numbers.acknowledged > arrivals.acknowledgedBefore
-  if (isPolled && (trend === undefined || trend.watchedMs < WATCHED_MS || trend.acknowledged >= trend.published / 2))
-    return undefined
+const deadLettersGrowing: Check = ({ record, numbers, deadLetterArrivals: arrivals }, { wallMs, leadsToQueue }) => {
+  if (arrivals === undefined || wallMs - arrivals.lastAtMs > SERIES_PAUSE_MS) return undefined
+  if (numbers.consumers > 0 || roleOf(record.name).isInternal) return undefined
+  const growth = Math.min(arrivals.count, numbers.messagesReady - arrivals.lowestReady)
+  if (growth < DEAD_LETTER_GROWTH_MIN) return undefined
 
+  const { deadLetterExchange, messageTtlMs } = record.settings
   const passesOn = leadsToQueue(record)
-  if (passesOn && record.settings.messageTtlMs !== undefined) return undefined // The wait queue of a retry loop.
-  // A work queue receives the expired messages of a delay queue, and the retries of the messages that it has rejected.
-  const hasHadWorkers = trend?.deserted !== undefined || numbers.delivered + numbers.acknowledged > 0
-  const hasFailures = wallMs - arrivals.lastFailureAtMs <= ARRIVAL_PAUSE_MS
-  if (hasHadWorkers && (!hasFailures || record.settings.deadLetterExchange !== undefined)) return undefined
+  if (passesOn && messageTtlMs !== undefined) return undefined // The wait queue of a retry loop.
+  // Expired messages are also what a delay queue sends to a work queue. They count only at the end of a dead-letter
+  // route, which a policy for all queues marks by giving the dead-letter queue its own exchange.
+  const isEndOfRoute = deadLetterExchange !== undefined && !passesOn
+  if (!arrivals.hasFailure && !isEndOfRoute) return undefined
 
   const facts = { messages_ready: numbers.messagesReady, received: arrivals.count, last_received_at: arrivals.lastAtMs }
   return finding(record, 'dead_letters_growing', facts, arrivals.firstAtMs)

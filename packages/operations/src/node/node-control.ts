@@ -6,6 +6,7 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import type { BackupService } from '@warren/backup'
 import type {
+  Discards,
   FutureStream,
   LeaderQueue,
   MessagePeek,
@@ -283,6 +284,8 @@ export interface AppControl {
   ledQueues(): Iterable<LeaderQueueState>
   /** The numbers of this node's open queues, and of its dormant MQTT sessions that have messages. */
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
+  /** The messages that queues have recently discarded on this node, by queue and cause. */
+  discards(wallMs: number): readonly Discards[]
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]

@@ -3,6 +3,7 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
+  type Discards,
   type FutureStream,
   IDLE_STATISTICS,
   type LeaderQueue,
@@ -375,6 +376,10 @@ export class RunningApp implements AppControl {
   queueActivity(): ReturnType<AppControl['queueActivity']> {
     const { openCount, counts } = this.#application.broker.directory
     return { openCount, dormantSessionBacklogs: counts.dormantBacklogs.sessionCount }
+  }
+
+  discards(wallMs: number): readonly Discards[] {
+    return this.#application.broker.directory.counts.deaths.discards(wallMs)
   }
 
   streamDamage(): readonly StreamDamageFacts[] {

@@ -340,7 +340,7 @@ export class DormantQueue {
     counts.pastPublished += 1
     if ((flags & MESSAGE_LOGGED) !== 0) counts.pastDiskWrites += 1
     counts.trends.appended(this.uid)
-    if (message.isDeadLetter) counts.deaths.received(this.uid, message, this.counts.acknowledged, time.wallMs)
+    if (message.isDeadLetter) counts.deaths.received(this.uid, message, this.size - 1, time.wallMs)
     if (this.size === 1) counts.dormantBacklogs.count(this.record, 1)
     dormantTotals.messages += 1
     dormantTotals.bytes += metaBytes(meta)

@@ -389,7 +389,7 @@ export class LocalQueue {
     if (selected === 0) this.#dependencies.messageLog.countFor(this.uid, message.runRecordBytes, runLength)
     if (message.isDeadLetter) {
       const { counts, time } = this.#dependencies
-      counts.deaths.received(this.uid, message, this.machine.counts.acknowledged, time.wallMs)
+      counts.deaths.received(this.uid, message, this.machine.readyCount, time.wallMs)
     }
     const priority = priorityLevel(message.priority, this.#record.settings.hasStrictPriorities === true)
     if (isOverflow) {

@@ -272,12 +272,12 @@ export class MachineHost implements QueueHost<LocalRequest> {
     if (ending === 'expired' && isDelayQueue(record.name)) return
     counts.ended(record.settings.type, ending, isDeadLettering)
 
-    // The counts of a closed queue have been forgotten. A message that `retain-dropped` keeps counts as dropped.
+    // The counts of a closed queue have been forgotten. A discarded message is counted from its refusal.
     if (this.end === undefined) {
       if (ending === 'damaged') counts.deaths.dropped(record.uid, ending)
-      else if (record.settings.deadLetterExchange === undefined)
-        counts.deaths.dropped(record.uid, DEATH_REASONS[ending])
-      else counts.deaths.deadLettered(record.uid, DEATH_REASONS[ending])
+      else if (record.settings.deadLetterExchange !== undefined)
+        counts.deaths.deadLettered(record.uid, DEATH_REASONS[ending])
+      else if (isDeadLettering) counts.deaths.dropped(record.uid, DEATH_REASONS[ending]) // `retain-dropped` keeps it.
     }
 
     if (ending !== 'damaged' && isDeadLettering) return
@@ -287,9 +287,7 @@ export class MachineHost implements QueueHost<LocalRequest> {
 
   /** As in `DeadLetterSource`. */
   countUnroutable(index: LogIndex): void {
-    const { counts, refusals } = this.#dependencies
-    if (this.end === undefined) counts.deaths.dropped(this.#queue.uid, 'unroutable')
-
+    const { refusals } = this.#dependencies
     const { table } = this.machine.endings
     const message = table.find(index) ? this.#droppedAt(table.takenPosition as Position) : undefined
     const detail = 'the dead-lettered message reached no queue'
