@@ -8,6 +8,7 @@ import { headerHasText } from './message-view.ts'
 
 /** Longer than any id that a client library generates. */
 const TEXT = z.string().min(1).max(1024)
+const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 
 /** A message must meet all criteria that are given. */
 export const MESSAGE_CRITERIA = z.object({
@@ -60,11 +61,13 @@ function idText(id: Buffer): string | null {
   return id.toString(isUtf8(id) ? 'utf8' : 'base64', 0, REFUSED_ID_BYTES_MAX)
 }
 
-/** The ids that `idText` shows as this text. */
+/** The bytes that an id with this text may have. A binary id can be valid UTF-8 by chance. */
 function idForms(text: string): readonly Buffer[] {
+  const forms = [Buffer.from(text)]
   const decoded = Buffer.from(text, 'base64')
-  const isBinary = decoded.toString('base64') === text && !isUtf8(decoded)
-  return isBinary ? [Buffer.from(text), decoded] : [Buffer.from(text)]
+  if (decoded.toString('base64') === text) forms.push(decoded)
+  if (UUID.test(text)) forms.push(Buffer.from(`urn:uuid:${text.toLowerCase()}`)) // As a UUID of AMQP 1.0 is stored.
+  return forms
 }
 
 /** Compares from the end, because the ids of one publisher often share a prefix. */

@@ -2,7 +2,7 @@ import { RefusalHistory } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { actingUser, OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { runAction } from '../registry/run-action.ts'
-import { listRefusals } from './list-refusals.ts'
+import { listRefusals, seesEntry } from './list-refusals.ts'
 
 function start(nodes = 'ab') {
   const cluster = new OperatorCluster(nodes)
@@ -89,4 +89,11 @@ test("a frequent cause on all nodes hides no other cause's event", async () => {
   const { events } = await list()
   expect(events).toHaveLength(101)
   expect(events.at(-1).cause).toBe('diskHung')
+})
+
+test("a nack that a queue's leader names for another node needs the monitoring tag, but its own drop does not", () => {
+  const nack = { outcome: 'nack', count: 0, vhost: '/', queue: 'q', connection: '', user: '' }
+  expect(seesEntry(actingUser('amy'), nack)).toBe(false)
+  expect(seesEntry(actingUser('amy', 'monitoring'), nack)).toBe(true)
+  expect(seesEntry(actingUser('amy'), { ...nack, outcome: 'drop', count: 1 })).toBe(true)
 })

@@ -169,6 +169,9 @@ function seesCount(context: ActionContext, { vhost, outcome }: RefusalCount): bo
 /** As in the list of connections, other users' clients need the monitoring tag. */
 export function seesEntry(context: ActionContext, entry: RefusalEntry): boolean {
   const { vhost, connection, user } = entry
+  // A queue's leader names the message that it has nacked for another node, but does not know whose client sent it.
+  const isOfUnknownClient = entry.outcome === 'nack' && entry.count === 0
+  if (isOfUnknownClient && context.user?.isMonitor === false) return false
   if (vhost !== '') return seesVhost(context, vhost) && (connection === '' || seesUser(context, user))
   // The caller may have had no permission for a deleted vhost, whose queues the entry and its detail can name.
   return entry.isOfDeletedVhost ? context.user?.isAdministrator !== false : seesUser(context, user)

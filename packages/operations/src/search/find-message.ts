@@ -248,7 +248,7 @@ class ClusterSearch {
     const context = this.#context
     const { header, limit } = this.#input
     if (header !== undefined) {
-      this.#skipRefusals('not_kept', 'the refusals: they keep no headers')
+      this.#skipRefusals('not_kept', 'refusals, because their headers are not recorded')
       return []
     }
 
