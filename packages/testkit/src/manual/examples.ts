@@ -15,10 +15,12 @@ export const CLONE_PAGES: readonly string[] = [
   'getting-started.md',
   'install.md',
   'mqtt.md',
+  'publisher-confirms.md',
   'stomp.md',
   'stream-protocol.md',
   'streams.md',
   'tracing.md',
+  'transactions.md',
   'tutorials.md',
 ]
 
