@@ -22,6 +22,7 @@ const PAGES: Readonly<Record<string, string>> = {
   applications: 'Applications',
   changes: 'History of changes',
   refusals: 'Nacks, drops and disconnects',
+  'find-message': 'Find a message',
   channels: 'Channels',
   'channels/{client}%20(1)': '(1)',
   consumers: 'Consumers',

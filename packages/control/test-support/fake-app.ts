@@ -240,6 +240,10 @@ export class FakeApp implements AppControl {
     return []
   }
 
+  discards(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }
@@ -268,6 +272,7 @@ export class FakeApp implements AppControl {
     },
   }
   messages(): undefined {}
+  scanMessages(): undefined {}
 
   contents: QueueContents | undefined
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {

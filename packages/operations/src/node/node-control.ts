@@ -6,9 +6,11 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import type { BackupService } from '@warren/backup'
 import type {
+  Discards,
   FutureStream,
   LeaderQueue,
   MessagePeek,
+  MessageScan,
   ObservedQueue,
   PeerLatenessFacts,
   QueueConsumerFacts,
@@ -284,6 +286,8 @@ export interface AppControl {
   ledQueues(): Iterable<LeaderQueueState>
   /** The numbers of this node's open queues, and of its dormant MQTT sessions that have messages. */
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
+  /** The messages that queues have recently discarded on this node, by queue and cause. */
+  discards(wallMs: number): readonly Discards[]
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]
@@ -308,6 +312,8 @@ export interface AppControl {
   leaderQueue(uid: QueueUid): LeaderQueue | undefined
   /** Peeks at the messages of a queue that this node leads. */
   messages(uid: QueueUid): MessagePeek | undefined
+  /** Scans a queue that this node leads. Undefined if the queue is known to be empty. */
+  scanMessages(record: QueueRecord): MessageScan | undefined
 
   /** The remaining methods work on any node, through the queue's handle. */
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>>

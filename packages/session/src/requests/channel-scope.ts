@@ -21,6 +21,7 @@ import {
   type Cause,
   type RefusalOutcome,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
   type Result,
   type Scheduler,
@@ -116,7 +117,13 @@ export interface ChannelHost {
   /** The client, as the history of changes names it. */
   readonly actor: Actor
   readonly lastNackCause: Cause
-  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void
+  record(
+    cause: Cause,
+    outcome: Exclude<RefusalOutcome, 'close'>,
+    detail?: string,
+    queue?: RefusedQueue,
+    message?: RefusedMessage,
+  ): void
 }
 
 type AskedChange = Omit<ChangeSubject, 'vhost'>

@@ -137,6 +137,7 @@ const BY_TAG: readonly Row[] = [
     GET /changes/:vhost
     GET /refusals
     GET /refusals/:vhost
+    GET /vhosts/:vhost/messages
     GET /vhost-resources
     GET /vhost-resources/:vhost
     GET /applications
