@@ -44,16 +44,18 @@ export function decodeProposal(
     const message = warren.metadata.Proposal.decode(wireReader(bytes))
     const command = readCommand(embedded<'Command'>(message.command))
     if (!isReadableWith(command.kind, supported)) throw new UnknownCommandError()
-    return ok({
+    // Every node decodes every proposal, and assignments cost less than spreads.
+    const proposal: { -readonly [Field in keyof Proposal]: Proposal[Field] } = {
       proposer: message.proposer,
       sequence: wireInteger(message.sequence),
       floor: wireInteger(message.floor),
       command,
-      ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
-      ...(message.termStart != null && { termStart: readTermStart(embedded<'TermStart'>(message.termStart)) }),
-      ...(message.markedNodes.length > 0 && { markedNodes: message.markedNodes as NodeId[] }),
-      ...(message.origin != null && { origin: readOrigin(embedded<'Origin'>(message.origin)) }),
-    })
+    }
+    if (typeof message.countMax === 'number') proposal.countMax = message.countMax
+    if (message.termStart != null) proposal.termStart = readTermStart(embedded<'TermStart'>(message.termStart))
+    if (message.markedNodes.length > 0) proposal.markedNodes = message.markedNodes as NodeId[]
+    if (message.origin != null) proposal.origin = readOrigin(embedded<'Origin'>(message.origin))
+    return ok(proposal)
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
     const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'

@@ -137,7 +137,8 @@ function amqpName(field: string, name: string): Problem {
 }
 
 function formerQueue({ name, former }: DeclareQueue): Problem {
-  const { names = [], declarations = [] } = former ?? {}
+  if (former === undefined) return undefined
+  const { names = [], declarations = [] } = former
   if (Math.max(names.length, declarations.length) > FORMER_MAX) {
     return invalid('former names and arguments', `must not be more than ${FORMER_MAX} each`)
   }
