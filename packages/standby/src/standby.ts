@@ -180,7 +180,7 @@ export class Standby {
     return cluster.current.sites.primary === primary ? proposed : fail({ kind: 'alreadyFinished' })
   }
 
-  async #propose(command: Command, actor: Actor | undefined): Promise<Result<undefined, SwitchoverError>> {
+  async #propose(command: Command, actor?: Actor): Promise<Result<undefined, SwitchoverError>> {
     const outcome = await new Promise<ProposeOutcome>((resolve) =>
       this.#options.cluster.propose(command, resolve, { actor }),
     )
