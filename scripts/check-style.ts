@@ -126,6 +126,8 @@ function checkSource(file: string): void {
     problems.push(`${file}: asks for a feature flag; use hasCapability, and add a row to capabilities.ts in model`)
   if (PRODUCT_SOURCE.test(file) && !MEMBER_FIELD.allowedIn.test(file) && MEMBER_FIELD.use.test(text))
     problems.push(`${file}: reads a member's mayReturn; use member-state.ts in model`)
+  if (PRODUCT_SOURCE.test(file) && !file.startsWith('packages/console/') && /\binstanceof Error\b/.test(text))
+    problems.push(`${file}: use Error.isError, because inside Jest the errors of Node.js are no instances of Error`)
   problems.push(...copyFieldReads(file, text))
   if (PRODUCT_SOURCE.test(file)) problems.push(...oldReleaseMentions(file, text))
   if (PRODUCT_SOURCE.test(file)) checkClassNames(file, text)

@@ -3,8 +3,7 @@
 import { randomInt, randomUUID } from 'node:crypto'
 import { closeSync, fstatSync, linkSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { errorMessage, fail, ok, type Result } from '@warren/kernel'
-import { errorCode } from './file/file-system.ts'
+import { errorCode, errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 const COOKIE_BYTES_MAX = 255
 const NEW_COOKIE_LETTERS = 20

@@ -78,7 +78,7 @@ function writeDefinitions(file: string, text: string, writeText: (text: string) 
     writeFileSync(file, text, { mode: 0o600 }) // The file contains password hashes.
     return undefined
   } catch (error) {
-    return error instanceof Error ? error.message : String(error)
+    return Error.isError(error) ? error.message : String(error)
   }
 }
 
@@ -111,6 +111,6 @@ function isAlive(osProcessId: number): boolean {
     process.kill(osProcessId, 0)
     return true
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM'
+    return Error.isError(error) && 'code' in error && error.code === 'EPERM'
   }
 }

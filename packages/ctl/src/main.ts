@@ -29,7 +29,7 @@ try {
   })
 } catch (error) {
   // A bug in ctl is reported in one line, without a stack trace.
-  const reason = error instanceof Error ? error.message : String(error)
+  const reason = Error.isError(error) ? error.message : String(error)
   process.stderr.write(escapeTerminalControls(`Error:\nctl failed: ${reason}\n`))
   process.exitCode = EXIT_SOFTWARE
 }

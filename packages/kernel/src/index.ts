@@ -48,7 +48,7 @@ export {
   type RefusedClient,
   type RefusedQueue,
 } from './refusals/refusal-recorder.ts'
-export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
+export { errorCode, errorMessage, type Failure, fail, ok, type Result } from './result.ts'
 export { ASYNC_SLICE_US, AsyncSlices, ITEM_US, itemsPerSlice } from './scheduling/async-slices.ts'
 export { FairQueue } from './scheduling/fair-queue.ts'
 export { Scheduler } from './scheduling/scheduler.ts'

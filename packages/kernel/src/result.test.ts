@@ -1,5 +1,6 @@
+import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
-import { errorMessage } from './result.ts'
+import { errorCode, errorMessage } from './result.ts'
 
 test('errorMessage describes errors, aggregates without a message, and other values', () => {
   expect(errorMessage(new Error('refused'))).toBe('refused')
@@ -10,4 +11,11 @@ test('errorMessage describes errors, aggregates without a message, and other val
 test('errorMessage uses the own message of an aggregate, and accepts an error without one', () => {
   expect(errorMessage(new AggregateError([new Error('inner')], 'outer'))).toBe('outer')
   expect(errorMessage(new Error())).toBe('')
+})
+
+test('an error of another realm, as inside Jest, has its code and its message', () => {
+  const error = runInNewContext('Object.assign(new Error("no such file"), { code: "ENOENT" })')
+  expect(errorCode(error)).toBe('ENOENT')
+  expect(errorMessage(error)).toBe('no such file')
+  expect(errorMessage(runInNewContext('new AggregateError([new Error("a"), new Error("b")])'))).toBe('a, b')
 })

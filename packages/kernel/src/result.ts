@@ -11,9 +11,19 @@ export function fail<E>(error: E): Failure<E> {
   return { ok: false, error }
 }
 
-/** The message of anything that was thrown. */
+/**
+ * The message of anything that was thrown. Errors are recognised with `Error.isError`, because in the sandbox of a test
+ * runner such as Jest, those of Node.js are not instances of the sandbox's `Error`.
+ */
 export function errorMessage(error: unknown): string {
-  // When every address of a host refuses the connection, Node's error has no message of its own.
-  if (error instanceof AggregateError && error.message === '') return error.errors.map(errorMessage).join(', ')
-  return error instanceof Error ? error.message : String(error)
+  if (!Error.isError(error)) return String(error)
+  // When every address of a host refuses the connection, the error has no message of its own.
+  if (error.message === '' && 'errors' in error && Array.isArray(error.errors))
+    return error.errors.map(errorMessage).join(', ')
+  return error.message
+}
+
+/** The code of a system error, such as `ENOENT`. */
+export function errorCode(error: unknown): string | undefined {
+  return Error.isError(error) && 'code' in error && typeof error.code === 'string' ? error.code : undefined
 }

@@ -8,7 +8,7 @@ export function isAlive(pid: number): boolean {
     process.kill(pid, 0)
     return true
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM' // EPERM: it runs as another user.
+    return Error.isError(error) && 'code' in error && error.code === 'EPERM' // EPERM: it runs as another user.
   }
 }
 

@@ -24,7 +24,7 @@ function hasRabbitmqData(directory: string): boolean {
     return readdirSync(directory).some((name) => RABBITMQ_ENTRIES.includes(name))
   } catch (error) {
     // The directory of a node that ran as another user may be unreadable.
-    const isDenied = error instanceof Error && 'code' in error && error.code === 'EACCES'
+    const isDenied = Error.isError(error) && 'code' in error && error.code === 'EACCES'
     return isDenied && NODE_NAME.test(basename(directory))
   }
 }

@@ -40,7 +40,7 @@ export function operandOf(value: Value): Operand {
   if (value.type === 'null') return undefined
   if (value.type === 'described') return operandOf(value.value)
   if (typeof value.value === 'string') return textOperand(value.value)
-  if (value.value instanceof Uint8Array) return Buffer.from(value.value).toString('latin1')
+  if (ArrayBuffer.isView(value.value)) return Buffer.from(value.value).toString('latin1')
   return typeof value.value === 'object' ? OPAQUE : value.value
 }
 

@@ -60,7 +60,7 @@ export function decodeExternalTerm(bytes: Buffer): ErlangTerm | undefined {
     const decoded = unsigned(1) === VERSION ? term(0) : undefined
     return at === bytes.length ? decoded : undefined
   } catch (error) {
-    if (error instanceof RangeError) return undefined
+    if (Error.isError(error) && error.name === 'RangeError') return undefined
     throw error
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the machine's configuration files as text. */
 import { closeSync, openSync, readdirSync, readSync } from 'node:fs'
-import { decodeText, errorMessage, fail, ok, type Result } from '@warren/kernel'
+import { decodeText, errorCode, errorMessage, fail, ok, type Result } from '@warren/kernel'
 
 /** A failure has the text for the operator, and the system's error code if there is one. */
 export type FileResult<Value> = Result<Value, string> & { readonly code?: string | undefined }
@@ -21,7 +21,7 @@ export function isAbsent({ code }: FileResult<unknown>): boolean {
   return code === 'ENOENT' || code === 'ENOTDIR'
 }
 
-export const FILES: FileSystem = {
+export const FILES: Required<FileSystem> = {
   readFile(file) {
     const bytes = attempt(() => readBounded(file))
     if (!bytes.ok) return bytes
@@ -67,8 +67,4 @@ function attempt<T>(action: () => T): FileResult<T> {
   } catch (error) {
     return { ...fail(errorMessage(error)), code: errorCode(error) }
   }
-}
-
-export function errorCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error ? String(error.code) : undefined
 }

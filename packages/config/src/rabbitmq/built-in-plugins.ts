@@ -134,7 +134,7 @@ function writePluginsFile(file: string, text: string): void {
   try {
     replaceFile(realpathSync(file), text, statSync(file))
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && NOT_REPLACEABLE.includes(error.code))) throw error
+    if (!(Error.isError(error) && 'code' in error && NOT_REPLACEABLE.includes(error.code))) throw error
     writeFileSync(file, text, { flush: true })
   }
 }

@@ -37,9 +37,9 @@ export function findCookie(sources: CookieSources): Result<Buffer, string> {
   try {
     return readCookie(file)
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined
+    const code = Error.isError(error) && 'code' in error ? error.code : undefined
     if (code !== 'ENOENT')
-      return fail(`Cookie file ${file} cannot be read: ${error instanceof Error ? error.message : error}`)
+      return fail(`Cookie file ${file} cannot be read: ${Error.isError(error) ? error.message : error}`)
     const advice = 'A node creates the file at its first start; copy it here, or specify it with --cookie-file'
     return fail(
       given === undefined

@@ -53,7 +53,7 @@ export function decodeProposal(
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
     const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'
-    return fail({ kind, text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind, text: Error.isError(error) ? error.message : String(error) })
   }
 }
 

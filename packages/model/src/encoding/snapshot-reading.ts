@@ -65,7 +65,7 @@ export function beginRestore(bytes: Uint8Array): RestoreSteps {
         return ok(done === true ? value : undefined)
       } catch (error) {
         // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
-        return fail({ kind: 'malformed', text: error instanceof Error ? error.message : String(error) })
+        return fail({ kind: 'malformed', text: Error.isError(error) ? error.message : String(error) })
       }
     },
   }

@@ -41,7 +41,7 @@ function encodedAndDecoded(command: Command): Result<Command, InvalidCommand> {
     return hasSameTypes(command, decoded.value.command) ? ok(decoded.value.command) : refused(WRONG_TYPE)
   } catch (error) {
     // An entry point has cast outside input to a type that it does not have.
-    return refused(`${WRONG_TYPE}: ${error instanceof Error ? error.message : String(error)}`)
+    return refused(`${WRONG_TYPE}: ${Error.isError(error) ? error.message : String(error)}`)
   }
 }
 

@@ -118,7 +118,7 @@ export class MoveJob implements Job {
       if (!this.#isLed()) this.#reason = 'the queue was deleted or its leader changed'
       else if (this.#failed > 0) this.#reason = this.#refusalText()
     } catch (error) {
-      this.#reason = error instanceof Error ? error.message : String(error)
+      this.#reason = Error.isError(error) ? error.message : String(error)
     }
     this.#state = this.#reason !== undefined ? 'failed' : this.#isStopping ? 'stopped' : 'done'
     this.#endedMs = Date.now()

@@ -83,7 +83,7 @@ export class LogOutput {
 
 /** True if the reader has not consumed the earlier output yet. */
 function isFull(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'EAGAIN'
+  return Error.isError(error) && 'code' in error && error.code === 'EAGAIN'
 }
 
 /**

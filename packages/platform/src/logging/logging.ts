@@ -145,7 +145,7 @@ function plainValue(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()
   if (typeof value === 'string') return redact(value)
   if (Array.isArray(value)) return value.map(plainValue)
-  if (!(value instanceof Error)) return value
+  if (!Error.isError(value)) return value
   const cause = value.cause === undefined ? '' : `: ${String(plainValue(value.cause))}`
   return `${redact(value.message)}${cause}`
 }

@@ -43,7 +43,7 @@ export function httpSocketsMax(ports: number, limit = descriptorLimit()): number
 }
 
 export function isOutOfDescriptors(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE')
+  return Error.isError(error) && 'code' in error && (error.code === 'EMFILE' || error.code === 'ENFILE')
 }
 
 /** Long enough not to spin, short enough to catch a descriptor that a closing connection frees. */

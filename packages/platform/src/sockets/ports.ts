@@ -32,7 +32,7 @@ export async function openWhenFree<T>(wait: PortWait, open: () => Promise<T>): P
     try {
       return await open()
     } catch (error) {
-      const isTaken = error instanceof Error && 'code' in error && error.code === 'EADDRINUSE'
+      const isTaken = Error.isError(error) && 'code' in error && error.code === 'EADDRINUSE'
       if (!isTaken || !isWanted() || performance.now() > deadlineMs) throw error
       if (await (wait.accepts ?? accepts)(port, host)) throw error
       if (!isLogged) {

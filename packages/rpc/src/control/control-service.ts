@@ -86,7 +86,7 @@ export class ControlService {
     try {
       return await this.#handler.execute(request, emitRow, clientName, channel)
     } catch (error) {
-      const reason = error instanceof Error ? (error.stack ?? error.message) : String(error)
+      const reason = Error.isError(error) ? (error.stack ?? error.message) : String(error)
       this.#log.error('control command failed', { command: request.command, client: clientName, reason })
       return {
         kind: 'error',

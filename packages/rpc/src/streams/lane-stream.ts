@@ -117,7 +117,7 @@ export class LaneStream implements ByteStream {
 
 /** Returns the text of the root cause. The error for a host with several addresses has a code but no message. */
 export function textOf(error: Error & { readonly code?: string }): string {
-  if (error.cause instanceof Error) return textOf(error.cause)
+  if (Error.isError(error.cause)) return textOf(error.cause)
   return error.message || error.code || error.name
 }
 

@@ -140,13 +140,13 @@ async function probePorts(table: readonly ListenerSpec[], reusePort = false): Pr
 }
 
 function failureText(spec: ListenerSpec, error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? error.code : undefined
+  const code = Error.isError(error) && 'code' in error ? error.code : undefined
   const { host, port } = spec.address
   const tcpAddress = host === undefined ? `port ${port}` : `${host}:${port}`
   const where = `${spec.protocol.name.toUpperCase()} ${spec.path === undefined ? tcpAddress : `socket ${spec.path}`}`
   const problem =
     code === 'EADDRINUSE'
       ? `is in use; stop the process that uses it or choose another port with ${spec.setting}`
-      : `cannot be opened: ${error instanceof Error ? error.message : String(error)}`
+      : `cannot be opened: ${Error.isError(error) ? error.message : String(error)}`
   return `${where} ${problem}`
 }

@@ -82,7 +82,7 @@ export async function runNode(config: Config, reload: () => Config | undefined):
       return start(reload() ?? config, log, names, logControl)
     })
   } catch (error) {
-    if (!(error instanceof Error)) throw error
+    if (!Error.isError(error)) throw error
     flushLogFiles()
     for (const line of errorWithAdvice(error).split('\n')) console.error(`warren: ${escapeControls(line)}`)
     process.exit(error instanceof StartError ? error.exitCode : EXIT_UNAVAILABLE)
@@ -302,7 +302,7 @@ function loopbackHost(config: Config): string {
 
 /** Handles a bug. The state in memory can no longer be trusted, and everything confirmed is on disk. */
 function crash(log: Log, reason: unknown): void {
-  log.error('the node crashed', { reason: reason instanceof Error ? (reason.stack ?? reason.message) : String(reason) })
+  log.error('the node crashed', { reason: Error.isError(reason) ? (reason.stack ?? reason.message) : String(reason) })
   process.exit(70)
 }
 

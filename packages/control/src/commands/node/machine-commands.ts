@@ -71,7 +71,7 @@ async function resolveHostname({ request }: CommandContext): Promise<ControlRepl
     const addresses = await lookup(name, { all: true, family })
     return done({ lines: addresses.map(({ address }) => address) })
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : error
+    const code = Error.isError(error) && 'code' in error ? error.code : error
     return refused(`${name} cannot be resolved to an IPv${family} address: ${code}`)
   }
 }

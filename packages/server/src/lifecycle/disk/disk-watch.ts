@@ -171,7 +171,7 @@ export class DiskWatch implements DiskActivity {
 }
 
 function isUnwritable(error: unknown): boolean {
-  if (!(error instanceof Error)) return false
+  if (!Error.isError(error)) return false
   return ('code' in error && UNWRITABLE_CODES.has(error.code)) || isUnwritable(error.cause)
 }
 

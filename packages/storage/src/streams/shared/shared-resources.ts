@@ -61,6 +61,6 @@ export class SharedResources {
   fail(error: unknown): void {
     if (this.hasFailed) return
     this.hasFailed = true
-    this.#onFailure(error instanceof Error ? error : new Error(String(error)))
+    this.#onFailure(Error.isError(error) ? error : new Error(String(error)))
   }
 }
