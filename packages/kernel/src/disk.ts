@@ -46,6 +46,8 @@ export interface DiskFile {
 }
 
 export interface Disk {
+  /** True while a call waits for space, because it cannot fail without having changed anything. */
+  readonly isWaitingForSpace?: boolean
   /** Names of the files in this directory, sorted. */
   list(): Promise<readonly string[]>
   /** Opens a file for reading and writing; `create` truncates. May reject like `replaceFile` and `read`. */
@@ -62,7 +64,7 @@ export interface Disk {
   sizeOf(name: string): Promise<number>
   /** Atomically renames a file or a subdirectory that is not open. The new name must be unused. */
   rename(name: string, newName: string): Promise<void>
-  /** Makes creations, renames and removals in this directory durable. */
+  /** Makes creations, renames and removals in this directory durable. On a full disk it waits for space. */
   syncDirectory(): Promise<void>
   /** Creates the subdirectory if it does not exist. */
   subdirectory(name: string): Promise<Disk>

@@ -1,7 +1,7 @@
 /** Classifies file system errors, adds advice for the operator, and waits for free space on a full disk. */
 import { constants } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { DiskFullError, errorMessage, type Log, UnreadableError } from '@warren/kernel'
+import { DiskFullError, errorCode, errorMessage, type Log, UnreadableError } from '@warren/kernel'
 
 const RETRY_MS = 1000
 /** The full disk is logged again at this interval, because it may stay full for days. */
@@ -21,8 +21,8 @@ const UNREADABLE: ReadonlySet<unknown> = new Set(
 
 /** Returns undefined unless the error or one of its causes is a known file system error. */
 export function diskAdvice(error: unknown): string | undefined {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    const advice = 'code' in at ? ADVICE[String(at.code)] : undefined
+  for (let at = error; Error.isError(at); at = at.cause) {
+    const advice = ADVICE[systemCode(at) ?? '']
     if (advice !== undefined) return advice
   }
   return undefined
@@ -31,7 +31,7 @@ export function diskAdvice(error: unknown): string | undefined {
 /** An error and its causes on one line, with the advice. */
 export function errorWithAdvice(error: unknown): string {
   const texts: string[] = []
-  for (let at = error; at !== undefined; at = at instanceof Error ? at.cause : undefined) {
+  for (let at = error; at !== undefined; at = Error.isError(at) ? at.cause : undefined) {
     const text = errorMessage(at)
     if (!texts.some((before) => before.includes(text))) texts.push(text)
   }
@@ -53,12 +53,19 @@ export function fileError(path: string, error: unknown): Error {
 
 export function isDiskFull(error: unknown): boolean {
   if (error instanceof DiskFullError) return true
-  return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT')
+  const code = systemCode(error)
+  return code === 'ENOSPC' || code === 'EDQUOT'
+}
+
+/** Node.js has no name for EDQUOT: its code is "Unknown system error -122" on Linux. */
+function systemCode(error: unknown): string | undefined {
+  const isQuota = Error.isError(error) && 'errno' in error && error.errno === -constants.errno.EDQUOT
+  return isQuota ? 'EDQUOT' : errorCode(error)
 }
 
 /** Like `fileError`, for reading or opening a file. Returns an UnreadableError if the medium cannot return the data. */
 export function readError(path: string, error: unknown): Error {
-  const isUnreadable = error instanceof Error && 'errno' in error && UNREADABLE.has(error.errno)
+  const isUnreadable = Error.isError(error) && 'errno' in error && UNREADABLE.has(error.errno)
   return isUnreadable ? new UnreadableError(withPath(path, error).message, { cause: error }) : fileError(path, error)
 }
 
@@ -66,12 +73,37 @@ export function readError(path: string, error: unknown): Error {
 export class DiskSpaceWaiter {
   readonly #log: Log | undefined
   #loggedAtMs = Number.NEGATIVE_INFINITY
+  #blockedCount = 0
 
   constructor(log: Log | undefined) {
     this.#log = log
   }
 
-  async wait(missing: DiskFullError): Promise<void> {
+  /** True while a call of `outlast` has found the disk full and has not ended. */
+  get isBlocked(): boolean {
+    return this.#blockedCount > 0
+  }
+
+  /** Repeats a change of `path` while the disk is full. Rejects with any other error. */
+  async outlast(path: string, change: () => Promise<void>): Promise<void> {
+    let isBlocked = false
+    try {
+      for (;;) {
+        try {
+          return await change()
+        } catch (error) {
+          if (!isDiskFull(error)) throw error
+          if (!isBlocked) this.#blockedCount += 1
+          isBlocked = true
+          await this.wait(fileError(path, error))
+        }
+      }
+    } finally {
+      if (isBlocked) this.#blockedCount -= 1
+    }
+  }
+
+  async wait(missing: Error): Promise<void> {
     const nowMs = performance.now()
     if (nowMs - this.#loggedAtMs > LOG_INTERVAL_MS) {
       this.#loggedAtMs = nowMs

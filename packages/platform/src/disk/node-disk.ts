@@ -6,10 +6,11 @@
 import { constants, fdatasync, writev } from 'node:fs'
 import { type FileHandle, lstat, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, type Log } from '@warren/kernel'
+import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, errorCode, type Log } from '@warren/kernel'
 import { whenDescriptorFree } from '../resources/file-descriptors.ts'
 import { freeDiskSpace } from '../resources/free-disk-space.ts'
-import { DiskSpaceWaiter, fileError, readError } from './disk-errors.ts'
+import { DirectoryEntries, TEMPORARY } from './directory-entries.ts'
+import { DiskSpaceWaiter, fileError, isDiskFull, readError } from './disk-errors.ts'
 import type { StartReserve } from './start-reserve.ts'
 
 /**
@@ -20,7 +21,6 @@ const ZERO_BYTES = 512 * 1024
 /** If preallocation takes longer than this, the file will soon be needed, so the rest is written in larger pieces. */
 const ZERO_HURRY_MS = 500
 const ZERO_HURRY_BYTES = 4 * 1024 * 1024
-const TEMPORARY = '.tmp'
 
 const openFile = whenDescriptorFree(open)
 const readWhole = whenDescriptorFree((path: string) => readFile(path))
@@ -31,6 +31,7 @@ export class NodeDisk implements Disk {
   readonly counts: DiskCounts
   readonly #path: string
   readonly #spaceWaiter: DiskSpaceWaiter
+  readonly #entries: DirectoryEntries
   #reserve: StartReserve | undefined = undefined
 
   /**
@@ -39,61 +40,77 @@ export class NodeDisk implements Disk {
    * reported to `log`. The files of this directory, but not of those below it, are replaced from `reserve` if necessary.
    */
   static async open(path: string, log?: Log, reserve?: StartReserve): Promise<NodeDisk> {
-    const disk = await NodeDisk.#open(path, new DiskSpaceWaiter(log), new DiskCounts())
+    const disk = new NodeDisk(path, new DiskSpaceWaiter(log), new DiskCounts())
     disk.#reserve = reserve
+    try {
+      await mkdir(path, { recursive: true, mode: 0o700 })
+      await disk.#removeTemporary()
+      await syncDirectoryAt(path, disk.counts)
+      await syncDirectoryAt(join(path, '..'), disk.counts)
+    } catch (error) {
+      throw isDiskFull(error) ? fileError(path, error) : error
+    }
     return disk
-  }
-
-  static async #open(path: string, spaceWaiter: DiskSpaceWaiter, counts: DiskCounts): Promise<NodeDisk> {
-    await mkdir(path, { recursive: true, mode: 0o700 })
-    for (const { name } of await listEntries(path))
-      if (name.endsWith(TEMPORARY)) await rm(join(path, name), { force: true })
-    await syncDirectoryAt(path, counts)
-    await syncDirectoryAt(join(path, '..'), counts)
-    return new NodeDisk(path, spaceWaiter, counts)
   }
 
   private constructor(path: string, spaceWaiter: DiskSpaceWaiter, counts: DiskCounts) {
     this.counts = counts
     this.#path = path
     this.#spaceWaiter = spaceWaiter
+    this.#entries = new DirectoryEntries(path, () => syncDirectoryAt(path, counts), spaceWaiter)
+  }
+
+  /** Covers this directory, its parents and all directories below them. */
+  get isWaitingForSpace(): boolean {
+    return this.#spaceWaiter.isBlocked
   }
 
   async list(): Promise<readonly string[]> {
-    const entries = await listEntries(this.#path)
+    const entries = await this.#entries.access(() => listEntries(this.#path))
     const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(TEMPORARY))
     return files.map((entry) => entry.name).sort()
   }
 
-  async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
-    const path = this.#pathOf(name)
-    const handle = await openFile(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
-      throw readError(path, error)
+  open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
+    return this.#entries.access(async () => {
+      const path = this.#pathOf(name)
+      const handle = await openFile(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
+        throw readError(path, error)
+      })
+      if (mode === 'create') this.#entries.added(name)
+      try {
+        const writing = await openFile(path, constants.O_WRONLY | SYNCED_WRITES)
+        return new NodeDiskFile({ path, handle, writing, counts: this.counts })
+      } catch (error) {
+        await handle.close()
+        throw readError(path, error)
+      }
     })
-    try {
-      const writing = await openFile(path, constants.O_WRONLY | SYNCED_WRITES)
-      return new NodeDiskFile({ path, handle, writing, counts: this.counts })
-    } catch (error) {
-      await handle.close()
-      throw error
-    }
   }
 
   async readFile(name: string): Promise<Uint8Array | undefined> {
     try {
       const startedMs = performance.now()
-      const content = await readWhole(this.#pathOf(name))
+      const content = await this.#entries.access(() => readWhole(this.#pathOf(name)))
       this.counts.reads.add(startedMs, content.length)
       return content
     } catch (error) {
-      if (hasCode(error, 'ENOENT')) return undefined
+      if (errorCode(error) === 'ENOENT') return undefined
       throw readError(this.#pathOf(name), error)
     }
   }
 
-  replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
+  async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
     const replace = (): Promise<void> => this.#replace(name, parts)
-    return this.#reserve === undefined ? replace() : this.#reserve.cover(replace)
+    let { failedSyncs } = this.#entries
+    await (this.#reserve === undefined ? replace() : this.#reserve.cover(replace))
+    await this.syncDirectory()
+    // A failed sync may have discarded the rename. The old file is gone, so the caller cannot be told to keep using it.
+    while (failedSyncs !== this.#entries.failedSyncs) {
+      failedSyncs = this.#entries.failedSyncs
+      await this.#spaceWaiter.outlast(this.#pathOf(name), replace)
+      await this.syncDirectory()
+    }
   }
 
   async #replace(name: string, parts: readonly Uint8Array[]): Promise<void> {
@@ -109,41 +126,57 @@ export class NodeDisk implements Disk {
       } finally {
         await handle.close()
       }
-      await rename(temporary, target)
+      await this.#entries.access(async () => {
+        await rename(temporary, target)
+        this.#entries.forget(name)
+      })
     } catch (error) {
-      await rm(temporary, { force: true }) // Frees the remaining disk space for other files.
+      await rm(temporary, { force: true }).catch(ignoreFullDisk) // Frees the remaining disk space for other files.
       throw fileError(target, error)
     }
-    await this.syncDirectory()
   }
 
-  async remove(name: string): Promise<void> {
-    await rm(this.#pathOf(name))
+  remove(name: string): Promise<void> {
+    return this.#removeEntry(name, (path) => rm(path))
   }
 
   async sizeOf(name: string): Promise<number> {
-    return (await stat(this.#pathOf(name))).size
+    return (await this.#entries.access(() => stat(this.#pathOf(name)))).size
   }
 
-  async rename(name: string, newName: string): Promise<void> {
-    await rename(this.#pathOf(name), this.#pathOf(newName)).catch((error: unknown) => {
-      throw fileError(this.#pathOf(newName), error)
+  rename(name: string, newName: string): Promise<void> {
+    return this.#entries.access(async () => {
+      await rename(this.#pathOf(name), this.#pathOf(newName)).catch((error: unknown) => {
+        throw fileError(this.#pathOf(newName), error)
+      })
+      this.#entries.added(newName, name)
     })
   }
 
-  async syncDirectory(): Promise<void> {
-    await syncDirectoryAt(this.#path, this.counts)
+  syncDirectory(): Promise<void> {
+    return this.#entries.sync()
   }
 
   async subdirectory(name: string): Promise<Disk> {
-    return NodeDisk.#open(this.#pathOf(name), this.#spaceWaiter, this.counts).catch((error: unknown) => {
-      throw fileError(this.#pathOf(name), error)
-    })
+    const path = this.#pathOf(name)
+    const disk = new NodeDisk(path, this.#spaceWaiter, this.counts)
+    try {
+      await this.#entries.access(async () => {
+        const created = await mkdir(path, { recursive: true, mode: 0o700 })
+        if (created !== undefined) this.#entries.added(name)
+        await disk.#removeTemporary()
+      })
+      await this.syncDirectory()
+      await disk.syncDirectory()
+    } catch (error) {
+      throw fileError(path, error)
+    }
+    return disk
   }
 
   async listDirectories(): Promise<readonly string[]> {
     const names: string[] = []
-    for (const entry of await listEntries(this.#path)) {
+    for (const entry of await this.#entries.access(() => listEntries(this.#path))) {
       const { name } = entry
       // A link to a volume that is not mounted counts too, so that its data is not taken to be absent.
       const target = entry.isSymbolicLink() ? await stat(this.#pathOf(name)).catch(() => undefined) : entry
@@ -152,15 +185,32 @@ export class NodeDisk implements Disk {
     return names.sort()
   }
 
-  async removeDirectory(name: string): Promise<void> {
-    const path = this.#pathOf(name)
-    // Only the link is removed, because its target may hold an operator's files.
-    if ((await lstat(path).catch(() => undefined))?.isSymbolicLink()) return rm(path)
+  removeDirectory(name: string): Promise<void> {
+    return this.#removeEntry(name, async (path) => {
+      // Only the link is removed, because its target may hold an operator's files.
+      if ((await lstat(path).catch(() => undefined))?.isSymbolicLink()) return rm(path)
 
-    // One file at a time, because a recursive removal would occupy every thread of the pool.
-    const entries = await listEntries(path).catch(() => [])
-    for (const entry of entries) if (entry.isFile()) await rm(join(path, entry.name), { force: true })
-    await rm(path, { recursive: true, force: true })
+      // One file at a time, because a recursive removal would occupy every thread of the pool.
+      const entries = await listEntries(path).catch(() => [])
+      for (const entry of entries) if (entry.isFile()) await rm(join(path, entry.name), { force: true })
+      await rm(path, { recursive: true, force: true })
+    })
+  }
+
+  /** On a copy-on-write file system, even a removal needs space. */
+  async #removeEntry(name: string, remove: (path: string) => Promise<void>): Promise<void> {
+    const path = this.#pathOf(name)
+    await this.#spaceWaiter.outlast(path, () =>
+      this.#entries.access(async () => {
+        await remove(path)
+        this.#entries.forget(name)
+      }),
+    )
+  }
+
+  async #removeTemporary(): Promise<void> {
+    for (const { name } of await listEntries(this.#path))
+      if (name.endsWith(TEMPORARY)) await rm(join(this.#path, name), { force: true, recursive: true })
   }
 
   waitForSpace(missing: DiskFullError): Promise<void> {
@@ -278,7 +328,7 @@ class NodeDiskFile implements DiskFile {
     try {
       await this.#fillWithZeroes(from, bytes)
     } catch (error) {
-      await this.#handle.truncate(from) // Frees the remaining disk space for other files.
+      await this.#handle.truncate(from).catch(ignoreFullDisk) // Frees the remaining disk space for other files.
       throw fileError(this.#path, error)
     }
   }
@@ -293,8 +343,9 @@ class NodeDiskFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    await this.#writing.close()
-    await this.#handle.close()
+    // NFS reports a full disk again at the close. The write that it concerns has failed already.
+    await this.#writing.close().catch(ignoreFullDisk)
+    await this.#handle.close().catch(ignoreFullDisk)
     droppedFiles.unregister(this)
   }
 
@@ -364,20 +415,20 @@ async function syncDirectoryAt(path: string, counts: DiskCounts): Promise<void> 
   try {
     handle = await openFile(path, 'r')
   } catch (error) {
-    if (hasCode(error, 'EACCES')) return
+    if (errorCode(error) === 'EACCES') return
     throw error
   }
   try {
     await syncWhole(handle, counts)
   } catch (error) {
-    if (!hasCode(error, 'EINVAL')) throw error
+    if (errorCode(error) !== 'EINVAL') throw error
   } finally {
     await handle.close()
   }
 }
 
-function hasCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code
+function ignoreFullDisk(error: unknown): void {
+  if (!isDiskFull(error)) throw error
 }
 
 type DiskWork = { readonly count: number; readonly bytes: number; readonly tookMs: number }

@@ -180,7 +180,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
 
 /** Opens the broker with its authentication backends, its span exporter and its resource alarms. */
 function openServices(
-  { config, self, log, limits, noteLogin, scheduler, refusalHistory }: ApplicationOptions,
+  { config, self, disk, log, limits, noteLogin, scheduler, refusalHistory }: ApplicationOptions,
   { metadata, raft, messageLog, streams, openBroker }: StoredParts,
   onStop: OnStop,
   openExternal: typeof openBackends | undefined,
@@ -208,7 +208,7 @@ function openServices(
     scheduler,
   })
   routes.forget = () => broker.directory.changed()
-  const stores = storesOf(messageLog, streams, raft)
+  const stores = storesOf(messageLog, streams, raft, disk)
   const vhosts = new VhostPressure({ broker, metadata, clock: NODE_CLOCK, log })
   const watermarkChanged = (bytes: number): void => {
     if (config.isMessageMemoryDerived) messageLog.paging.setMemoryBytes(defaultMessageMemory(bytes))
@@ -272,7 +272,12 @@ export function proposalRulesOf(config: Config) {
   return { filters: proposalFiltersOf(config, () => undefined), countsAllVhosts }
 }
 
-function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSource): Stores {
+function storesOf(
+  messages: MessageLog,
+  { store }: StreamOptions,
+  raft: RaftSource,
+  disk: ApplicationOptions['disk'],
+): Stores {
   return {
     get memoryBytes() {
       return messages.memoryBytes + store.memoryBytes
@@ -284,7 +289,7 @@ function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSour
       return messages.isIndexFull
     },
     get isDiskFull() {
-      return messages.isDiskFull || store.isDiskFull || raft.isDiskFull()
+      return messages.isDiskFull || store.isDiskFull || raft.isDiskFull() || disk.isWaitingForSpace === true
     },
     get isMetadataFull() {
       return raft.isReserveInUse()

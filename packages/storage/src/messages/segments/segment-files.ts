@@ -48,6 +48,8 @@ export class SegmentFiles {
   #summaries: ReadonlySet<string> = new Set()
   /** The names of all files found at startup. */
   listed: readonly string[] = []
+  /** The repair of their header has found the disk full, so the header may be correct only in the OS page cache. */
+  readonly #unrepaired = new WeakSet<SegmentFile>()
   #idleCalls = 0
   #removing: Promise<void> | undefined = undefined
   #nextFileNumber = 1
@@ -231,11 +233,13 @@ export class SegmentFiles {
     const handle = await this.openAgain(file)
     try {
       await handle.read(stored, 0)
-      if (stored.equals(expected)) return
+      if (stored.equals(expected) && !this.#unrepaired.has(file)) return
 
       this.#log.error('message log segment has a damaged header: writing it again', { file: file.name })
+      this.#unrepaired.add(file)
       await write(handle, [expected], 0)
       await sync(handle)
+      this.#unrepaired.delete(file)
     } finally {
       await handle.close()
     }
