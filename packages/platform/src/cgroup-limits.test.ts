@@ -25,6 +25,14 @@ test('cgroup v1 is read, also in a container that sees its own cgroup as the roo
   expect(limitWith(membership, { 'memory/memory.limit_in_bytes': '700\n' })).toBe(700)
 })
 
+test('with cgroup v1, the limit of a parent that the container cannot see applies', () => {
+  const files = {
+    'memory/memory.limit_in_bytes': '9223372036854771712\n',
+    'memory/memory.stat': 'rss 5\nhierarchical_memory_limit 900\nhierarchical_memsw_limit 800\n',
+  }
+  expect(limitWith('4:memory:/ecs/task/container\n', files)).toBe(900)
+})
+
 test('there is no limit without cgroups', () => {
   expect(limitWith(undefined, {})).toBe(Number.POSITIVE_INFINITY)
 })

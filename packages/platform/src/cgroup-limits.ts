@@ -16,7 +16,11 @@ export function cgroupMemoryLimitBytes(read: ReadFile = readIfPresent): number {
     ...directoriesOf('', read).flatMap((directory) => [`${directory}/memory.max`, `${directory}/memory.high`]),
     ...directoriesOf('memory', read).map((directory) => `${directory}/memory.limit_in_bytes`),
   ]
-  return lowest(files.map((file) => Number(read(file))))
+  // With cgroup v1, only this field shows the limit of an ancestor that a container cannot see.
+  const inherited = directoriesOf('memory', read).map(
+    (directory) => /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`) ?? '')?.[1],
+  )
+  return lowest([...files.map((file) => read(file)), ...inherited].map(Number))
 }
 
 /** The CPU time per second. Infinity if there is no quota, or no cgroup. */
