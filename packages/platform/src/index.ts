@@ -1,5 +1,6 @@
 /** Node.js adapters: clock, disk, TLS, HTTP client, logging, heap and resources. */
 
+export { connectToHost } from '@warren/rpc'
 export { decompress } from './compression/decompress.ts'
 export { diskAdvice, errorWithAdvice, withPath } from './disk/disk-errors.ts'
 export { MemoryDisk } from './disk/memory-disk.ts'

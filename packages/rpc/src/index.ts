@@ -1,4 +1,5 @@
 export { Cookie } from './auth/cookie.ts'
+export { connectToHost } from './connect/connect-to-host.ts'
 export {
   CHECKED_PREFIX,
   type ControlHandler,

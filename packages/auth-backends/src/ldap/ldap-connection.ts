@@ -1,9 +1,9 @@
 /** One connection to an LDAP server. It never reconnects: the pool replaces a connection that has been closed. */
-import { connect, isIP, type Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import type { LdapConfig } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
-import { type OutgoingContext, outgoingContext } from '@warren/platform'
+import { outgoingContext } from '@warren/platform'
 import {
   BusyError,
   Client,
@@ -18,6 +18,7 @@ import {
   type SearchOptions,
   UnavailableError,
 } from 'ldapts'
+import { type Identity, openSocket } from './ldap-socket.ts'
 import type { Directory, SearchScope } from './query.ts'
 import { ResponseFilter } from './response-filter.ts'
 
@@ -47,21 +48,21 @@ export class LdapConnection implements Directory {
   readonly #client: Client
   readonly #responses: ResponseFilter
   readonly #onReferral: ServerOptions['onReferral']
-  #socket: Socket | undefined
+  readonly #socket: Socket
   #isAnonymous = true
 
-  private constructor({ url, config: { timeoutMs }, onReferral }: ServerOptions, tls: OutgoingContext | undefined) {
+  private constructor({ url, config: { timeoutMs }, onReferral }: ServerOptions, socket: Socket, identity: Identity) {
     this.#onReferral = onReferral
-    const host = new URL(url).hostname.replace(/^\[|\]$/g, '')
-    const identity = { host, ...(isIP(host) === 0 ? { servername: host } : {}), ...tls }
+    this.#socket = socket
+    let isTaken = false
     // After a disconnect ldapts would reconnect on its own, without StartTLS and without the bind.
-    const once = (open: () => Socket): Socket => {
-      if (this.#socket !== undefined) throw new Error('the connection was closed')
-      this.#socket = open()
-      return this.#socket
+    const take = (): Socket => {
+      if (isTaken || socket.readyState !== 'open') throw new Error('the connection was closed')
+      isTaken = true
+      return socket
     }
     const secure = (port: number | { readonly socket: Socket }): Socket => {
-      if (typeof port === 'number') return once(() => connectTls({ ...identity, port }))
+      if (typeof port === 'number') return take()
       // Unencrypted bytes would become the start of the first encrypted response. The filter hides them from ldapts.
       if (this.#responses.hasPartialMessage) throw new Error('unexpected data before the TLS handshake')
       return connectTls({ ...identity, socket: port.socket })
@@ -69,10 +70,9 @@ export class LdapConnection implements Directory {
     this.#client = new Client({
       url,
       timeout: timeoutMs,
-      connectTimeout: timeoutMs,
       strictDN: false,
       // ldapts declares all overloads of Node's functions, but calls them only as above.
-      createConnection: ((port: number) => once(() => connect(port, host))) as typeof connect,
+      createConnection: take,
       createSecureConnection: secure as typeof connectTls,
     })
     // ldapts has no hook for received data, so its private handler is wrapped. A test fails if that stops working.
@@ -81,7 +81,7 @@ export class LdapConnection implements Directory {
       try {
         this.#responses.receive(chunk)
       } catch (error) {
-        this.#socket?.destroy(new Error(`malformed response: ${errorMessage(error)}`))
+        this.#socket.destroy(new Error(`malformed response: ${errorMessage(error)}`))
       }
     })
   }
@@ -90,7 +90,11 @@ export class LdapConnection implements Directory {
   static async open(server: ServerOptions, login: Login | undefined): Promise<LdapConnection> {
     const { startsTls, tls } = server.config
     const context = startsTls || server.url.startsWith('ldaps:') ? outgoingContext(tls) : undefined
-    const connection = new LdapConnection(server, context)
+    const url = new URL(server.url)
+    const host = url.hostname.replace(/^\[|\]$/g, '')
+    const identity = { host, ...(isIP(host) === 0 ? { servername: host } : {}), ...context }
+    const socket = await openSocket(url, identity, server.config.timeoutMs).catch(rethrow)
+    const connection = new LdapConnection(server, socket, identity)
     try {
       if (startsTls) await connection.#client.startTLS().catch(rethrow)
       await connection.bind(login)
@@ -102,7 +106,7 @@ export class LdapConnection implements Directory {
   }
 
   get isOpen(): boolean {
-    return this.#socket?.destroyed === false
+    return !this.#socket.destroyed
   }
 
   /** Rejects with `InvalidCredentialsError` for a wrong password. An undefined `login` means anonymous. */
@@ -116,7 +120,7 @@ export class LdapConnection implements Directory {
   }
 
   close(): void {
-    this.#socket?.destroy()
+    this.#socket.destroy()
   }
 
   async has(entry: string, attribute?: string, value = ''): Promise<boolean | undefined> {

@@ -17,6 +17,8 @@ import { type ConnectionListener, FrameDispatcher } from './frame-dispatcher.ts'
 import { LoadError, socketErrorText } from './load-error.ts'
 
 const READ_BYTES = 262144 // Several times the size of a typical socket read.
+/** Node.js then abandons an address for the next one. Its default is too short for a distant broker or a lost SYN. */
+const ADDRESS_MS = 4000
 const LOGIN_MS_MAX = 10_000
 const CALL_MS_MAX = 30_000 // A busy broker may be slow to declare.
 const CLOSE_MS_MAX = 10_000 // The close waits behind all publishes that the broker has not read yet.
@@ -50,7 +52,7 @@ export class AmqpConnection {
         return true
       },
     }
-    const place = { host: uri.host, port: uri.port, noDelay: true, onread }
+    const place = { host: uri.host, port: uri.port, noDelay: true, onread, autoSelectFamilyAttemptTimeout: ADDRESS_MS }
     const name = isIP(uri.host) === 0 ? { servername: uri.host } : {}
     // `onread` is documented for TLS but missing from its type declarations.
     this.#socket = uri.hasTls ? connectTls({ ...place, ...name }) : connect(place)

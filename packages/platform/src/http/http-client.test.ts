@@ -76,3 +76,21 @@ test('closing the client aborts a request on a reused connection instead of repe
   await expect(keeping.request(url)).rejects.toMatchObject({ isTimeout: false })
   expect(requests).toBe(2)
 })
+
+test('at most 64 requests to an origin run at a time, and the others follow', async () => {
+  const held = []
+  let running = 0
+  let runningMax = 0
+  const url = await serve((_, response) => {
+    running += 1
+    runningMax = Math.max(runningMax, running)
+    held.push(response)
+    if (runningMax < 64) return
+    setImmediate(() => {
+      running -= held.length
+      for (const one of held.splice(0)) one.end()
+    })
+  })
+  await Promise.all(Array.from({ length: 100 }, () => client.request(url)))
+  expect(runningMax).toBe(64)
+})

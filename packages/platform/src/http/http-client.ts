@@ -1,9 +1,12 @@
 /** The client for all outgoing HTTP requests: configurable TLS, keep-alive, redirects, a deadline and a size limit. */
 import { Agent as HttpAgent, request as httpRequest, type IncomingHttpHeaders, type IncomingMessage } from 'node:http'
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
+import type { Socket } from 'node:net'
 import type { OutgoingTls } from '@warren/config'
 import { errorMessage } from '@warren/kernel'
+import { connectToHost } from '@warren/rpc'
 import { clientContext, outgoingAgent } from '../tls/outgoing-context.ts'
+import { ConnectionSlots } from './connection-slots.ts'
 
 const SOCKETS_MAX = 64
 const REDIRECTS_MAX = 5
@@ -71,6 +74,9 @@ export class HttpClient {
   readonly #options: HttpOptions
   readonly #plain: HttpAgent
   #secure: HttpsAgent | undefined
+  readonly #slots = new ConnectionSlots(SOCKETS_MAX)
+  /** Each function fails a connection that is being established. */
+  readonly #connecting = new Set<() => void>()
   #isClosed = false
 
   /**
@@ -79,8 +85,8 @@ export class HttpClient {
    */
   constructor(tls: OutgoingTls | undefined, options: HttpOptions) {
     this.#options = options
-    this.#plain = new HttpAgent(this.#agentOptions)
-    this.#secure = tls && outgoingAgent(tls, this.#agentOptions)
+    this.#plain = this.#withAllAddresses(new HttpAgent(this.#agentOptions))
+    this.#secure = tls && this.#withAllAddresses(outgoingAgent(tls, this.#agentOptions))
   }
 
   /** Rejects with an HttpError. Its message never contains the URL, which may hold credentials. */
@@ -92,8 +98,10 @@ export class HttpClient {
       let url = new URL(address)
       let request = first
       for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects += 1) {
-        unread = await this.#send(url, request, signal)
-        const response = await this.#read(unread)
+        const response = await this.#slots.use(url.origin, signal, async () => {
+          unread = await this.#send(url, request, signal)
+          return this.#read(unread)
+        })
         unread = undefined
         const { status, headers } = response
         if (!followsRedirects || !REDIRECTS.includes(status) || headers.location === undefined) return response
@@ -114,12 +122,36 @@ export class HttpClient {
   /** Aborts the requests in progress. */
   close(): void {
     this.#isClosed = true
+    for (const abort of this.#connecting) abort()
     this.#plain.destroy()
     this.#secure?.destroy()
   }
 
-  get #agentOptions(): { readonly keepAlive: boolean; readonly maxSockets: number } {
-    return { keepAlive: this.#options.keepAlive ?? true, maxSockets: SOCKETS_MAX }
+  get #agentOptions(): { readonly keepAlive: boolean } {
+    return { keepAlive: this.#options.keepAlive ?? true }
+  }
+
+  /** Makes the agent connect with `connectToHost`, until the `deadline` in the options of the request. */
+  #withAllAddresses<Agent extends HttpAgent>(agent: Agent): Agent {
+    const connect = agent.createConnection.bind(agent)
+    agent.createConnection = (given, done) => {
+      const { deadline } = given as { readonly deadline: AbortSignal } // From `#send`.
+      const finish = (error: Error | null, socket?: Socket): void => {
+        cancel()
+        this.#connecting.delete(abort)
+        deadline.removeEventListener('abort', abort)
+        done?.(error, socket as Socket) // With an error, the agent expects no socket.
+      }
+      const abort = (): void => finish(new Error('the request was aborted'))
+      const cancel = connectToHost(
+        { host: given.host ?? '', lookup: given.lookup, open: (route) => connect({ ...given, ...route }) as Socket },
+        { connected: (socket) => finish(null, socket), failed: finish },
+      )
+      this.#connecting.add(abort)
+      deadline.addEventListener('abort', abort)
+      return undefined
+    }
+    return agent
   }
 
   async #send(url: URL, request: HttpRequest, signal: AbortSignal, isRetry = false): Promise<IncomingMessage> {
@@ -129,9 +161,15 @@ export class HttpClient {
       ? { ...request.headers, 'content-type': 'application/x-www-form-urlencoded' }
       : request.headers
     const isSecure = url.protocol === 'https:'
-    if (isSecure) this.#secure ??= new HttpsAgent({ ...this.#agentOptions, secureContext: clientContext(SYSTEM_TRUST) })
+    if (isSecure)
+      this.#secure ??= this.#withAllAddresses(
+        new HttpsAgent({ ...this.#agentOptions, secureContext: clientContext(SYSTEM_TRUST) }),
+      )
     const agent = isSecure ? this.#secure : this.#plain
-    const sent = (isSecure ? httpsRequest : httpRequest)(url, { method, agent, headers, signal })
+    signal.throwIfAborted()
+    // The agent does not get `signal`, and a request without a socket does not end when it aborts.
+    const options = { method, agent, headers, signal, deadline: signal }
+    const sent = (isSecure ? httpsRequest : httpRequest)(url, options)
     try {
       return await new Promise<IncomingMessage>((resolve, reject) => {
         // Node sets content-length, because the whole body is passed to `end`.

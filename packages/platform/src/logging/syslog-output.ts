@@ -1,9 +1,10 @@
 /** Sends log lines to a syslog server. Lines wait while there is no connection, up to a limit. */
 import { createSocket } from 'node:dgram'
-import { connect, isIP } from 'node:net'
+import { connect, isIP, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { connect as connectTls } from 'node:tls'
 import type { SyslogConfig } from '@warren/config'
+import { connectToHost } from '@warren/rpc'
 import { outgoingContext } from '../tls/outgoing-context.ts'
 import type { EventLevel } from './log-format.ts'
 
@@ -113,15 +114,21 @@ export class SyslogOutput {
   #connectTcp(): void {
     const { host, port, tls } = this.#config
     const name = isIP(host) === 0 ? { servername: host } : {}
-    const socket =
-      tls === undefined ? connect({ host, port }) : connectTls({ host, port, ...name, ...outgoingContext(tls) })
-    this.#disconnect = () => socket.destroy()
-    socket.on('error', (error) => this.#failed(error))
-    socket.once('end', () => this.#failed(new Error('the server closed the connection')))
-    socket.once(tls === undefined ? 'connect' : 'secureConnect', () =>
-      this.#connected((message, done) => socket.write(`${message.length} ${message}`, done)),
-    )
-    socket.unref().resume()
+    const secure = tls && { ...name, ...outgoingContext(tls) }
+    const open = (route: object): Socket => {
+      const place = { host, port, ...route }
+      return (secure === undefined ? connect(place) : connectTls({ ...place, ...secure })).unref()
+    }
+    const connected = (socket: Socket): void => {
+      const begin = (): void => this.#connected((message, done) => socket.write(`${message.length} ${message}`, done))
+      this.#disconnect = () => socket.destroy()
+      socket.on('error', (error) => this.#failed(error))
+      socket.once('end', () => this.#failed(new Error('the server closed the connection')))
+      socket.resume()
+      if (secure === undefined) begin()
+      else socket.once('secureConnect', begin)
+    }
+    this.#disconnect = connectToHost({ host, open }, { connected, failed: (error) => this.#failed(error) })
   }
 
   #connected(send: (message: Buffer, done: () => void) => void): void {

@@ -71,22 +71,16 @@ export function outgoingContext(tls: OutgoingTls): OutgoingContext {
 
 /**
  * Throws an error for the operator when a file cannot be used. Revocation lists expire and are replaced, so they are read
- * again for each connection, and no session is resumed, which would skip the check.
+ * again for each connection, and no session is resumed, which would skip the check. The agent's `createConnection` then
+ * throws too, which `connectToHost` catches.
  */
 export function outgoingAgent(tls: OutgoingTls, options: AgentOptions): Agent {
   const checksRevocation = (tls.revocationLists ?? []).length > 0
   const agent = new Agent({ ...options, ...outgoingContext(tls), ...(checksRevocation && { maxCachedSessions: 0 }) })
   if (!checksRevocation) return agent
   const connect = agent.createConnection.bind(agent)
-  agent.createConnection = (given, done) => {
-    try {
-      return connect({ ...given, secureContext: clientContext(tls) } as typeof given, done) // Passed on to `tls.connect`.
-    } catch (error) {
-      // The agent also connects when a socket closes, where nothing would catch an exception.
-      done?.(error as Error, undefined as never) // With an error, the agent expects no socket.
-      return undefined
-    }
-  }
+  // The options are passed on to `tls.connect`.
+  agent.createConnection = (given) => connect({ ...given, secureContext: clientContext(tls) } as typeof given)
   return agent
 }
 

@@ -272,10 +272,7 @@ function connect(options: DialOptions, { security, lookup, onStream, onUnconnect
 
   let lane: LaneStream | undefined
   const target = { host: address.host, port: address.clusterPort }
-  const socket = connectTcp({ ...target, lookup, lastAddress: options.lookups?.lastAddressOf(target) }, (error) =>
-    onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) }),
-  )
-  socket.once('connect', () => {
+  const connected = (socket: Socket): void => {
     options.lookups?.connected(target, socket.remoteAddress)
     const isBorrowed = purpose === 'data' // Listeners never retain a batch (`DataLaneListener`).
     const isSupervised = () => expectedId !== undefined && options.isSupervised?.(expectedId) === true
@@ -287,8 +284,11 @@ function connect(options: DialOptions, { security, lookup, onStream, onUnconnect
     lane = new LaneStream(session, { host: address.host, path, messageBytesMax, isBorrowed })
     options.onConnect?.()
     onStream(lane)
-  })
-  return { cancel: () => (lane === undefined ? socket.destroy() : lane.abort()) }
+  }
+  const failed = (error: Error): void => onUnconnected({ code: status.UNAVAILABLE, text: textOf(error) })
+  const lastAddress = options.lookups?.lastAddressOf(target)
+  const cancel = connectTcp({ ...target, lookup, lastAddress }, { connected, failed })
+  return { cancel: () => (lane === undefined ? cancel() : lane.abort()) }
 }
 
 function dialErrorOf({ code, text }: StreamEnd): DialError {

@@ -1,5 +1,6 @@
 import { once } from 'node:events'
-import { connect, createServer } from 'node:net'
+import { connect, createServer, getDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test } from 'vitest'
 import { connectTcp } from './tcp-connect.ts'
@@ -11,16 +12,15 @@ const lookup = (_host, _options, done) =>
     [FIRST, SECOND].map((address) => ({ address, family: 4 })),
   )
 
-async function listen(host) {
+async function listen(host, port = 0) {
   const server = createServer((socket) => socket.destroy())
-  await new Promise((resolve) => server.listen(0, host, resolve))
+  await new Promise((resolve) => server.listen(port, host, resolve))
   onTestFinished(() => void server.close())
   return { server, port: server.address().port }
 }
 
 /** A port that ignores connections as a firewall does: its listener accepts none, and its backlog is full. */
-async function filteredPort(host) {
-  const gate = new Int32Array(new SharedArrayBuffer(4))
+async function filteredPort(host, gate = new Int32Array(new SharedArrayBuffer(4))) {
   const code = `
     const { parentPort, workerData: { host, gate } } = require('node:worker_threads')
     const server = require('node:net').createServer().listen({ host, port: 0, backlog: 1 }, () => {
@@ -40,9 +40,12 @@ async function filteredPort(host) {
 
 function outcomeOf(port, lastAddress) {
   return new Promise((resolve) => {
-    const socket = connectTcp({ host: 'peer', port, lookup, lastAddress }, (error) => resolve(error.message))
-    socket.once('connect', () => resolve(`connected to ${socket.remoteAddress}`))
-    onTestFinished(() => void socket.destroy())
+    const connected = (socket) => {
+      resolve(`connected to ${socket.remoteAddress}`)
+      socket.destroy()
+    }
+    const failed = (error) => resolve(error.message)
+    onTestFinished(connectTcp({ host: 'peer', port, lookup, lastAddress }, { connected, failed }))
   })
 }
 
@@ -65,6 +68,20 @@ test.each([
   expect(await outcomeOf(port, lastAddress)).toBe(`connect ECONNREFUSED ${lastAddress}:${port}`)
 })
 
-test('a refusal at another address is no evidence of an exit', async () => {
-  expect(await outcomeOf(await filteredPort(FIRST), FIRST)).toContain('ETIMEDOUT')
+test.each([FIRST, undefined])(
+  'a slow address is reached although the next one refuses, which is no evidence of an exit (last used: %s)',
+  async (lastAddress) => {
+    const gate = new Int32Array(new SharedArrayBuffer(4))
+    const outcome = outcomeOf(await filteredPort(FIRST, gate), lastAddress)
+    // Node.js would have abandoned the first address by then. The system repeats its SYN after a second.
+    await sleep(getDefaultAutoSelectFamilyAttemptTimeout() + 200)
+    Atomics.notify(gate, 0)
+    expect(await outcome).toBe(`connected to ${FIRST}`)
+  },
+)
+
+test('a filtered address does not keep the next one from being tried', async () => {
+  const port = await filteredPort(FIRST)
+  await listen(SECOND, port)
+  expect(await outcomeOf(port, undefined)).toBe(`connected to ${SECOND}`)
 })

@@ -1,8 +1,9 @@
 /**
- * Opens a TCP connection to a host that may have several addresses. If all fail, the address that last worked decides
+ * Opens a TCP connection to a peer that may have several addresses. If all fail, the address that last worked decides
  * the cause. A refusal there suggests an exit even if another address is filtered, and a refusal elsewhere does not.
  */
-import { connect, getDefaultAutoSelectFamilyAttemptTimeout, type LookupFunction, type Socket } from 'node:net'
+import { connect, type LookupFunction } from 'node:net'
+import { connectToHost, type HostListener } from './connect-to-host.ts'
 
 interface TcpTarget {
   readonly host: string
@@ -12,37 +13,46 @@ interface TcpTarget {
   readonly lastAddress: string | undefined
 }
 
-/** Longer than Node.js's own limit for an attempt, so that Node.js first moves on to any further address. */
-const ATTEMPT_FACTOR = 1.5
+/** After a refusal at the last address, the other addresses have this time, and twice the time of the refusal. */
+const OTHER_ADDRESSES_MS = 500
 
-/** `onFailed` is called at most once, and only before the socket has connected. */
-export function connectTcp({ host, port, lookup, lastAddress }: TcpTarget, onFailed: (error: Error) => void): Socket {
-  const socket = connect({ host, port, lookup, noDelay: true })
+/** As `connectToHost`. */
+export function connectTcp({ host, port, lookup, lastAddress }: TcpTarget, listener: HostListener): () => void {
+  const startedMs = performance.now()
   let lastAddressError: Error | undefined
   let timer: NodeJS.Timeout | undefined
-  let isSettled = false
-  const settle = (): void => {
-    isSettled = true
+  const cancel = (): void => {
     clearTimeout(timer)
+    cancelAttempts()
   }
-  socket.once('connect', settle).once('close', settle)
-  socket.on('error', (error) => {
-    if (isSettled) return
-    settle()
-    const errors: readonly (Error & { readonly address?: string })[] =
-      error instanceof AggregateError ? error.errors : []
-    onFailed(errors.find(({ address }) => address === lastAddress) ?? error)
-  })
-
-  // Node.js sets no limit for the final address, so a filtered one would hide the refusal of an earlier one.
-  socket.on('connectionAttemptFailed', (address, _port, _family, error: NodeJS.ErrnoException) => {
-    if (address === lastAddress && error.code === 'ECONNREFUSED') lastAddressError = error
-  })
-  socket.on('connectionAttempt', () => {
-    if (lastAddressError === undefined) return
-    clearTimeout(timer)
-    const limitMs = ATTEMPT_FACTOR * getDefaultAutoSelectFamilyAttemptTimeout()
-    timer = setTimeout(() => socket.destroy(lastAddressError), limitMs)
-  })
-  return socket
+  const failed = (error: Error): void => {
+    cancel()
+    listener.failed(lastAddressError ?? error)
+  }
+  const cancelAttempts = connectToHost(
+    {
+      host,
+      lookup,
+      preferredAddress: lastAddress,
+      open: (route) => connect({ host, port, noDelay: true, ...route }),
+      onAttemptFailed(address, error) {
+        if (address !== lastAddress) return
+        lastAddressError = error
+        // A filtered address would otherwise hide the refusal for minutes.
+        if (error.code === 'ECONNREFUSED')
+          timer = setTimeout(failed, OTHER_ADDRESSES_MS + 2 * (performance.now() - startedMs), error)
+      },
+    },
+    {
+      connected(socket) {
+        clearTimeout(timer)
+        socket.on('error', () => {
+          // The session that uses the socket reports its errors.
+        })
+        listener.connected(socket)
+      },
+      failed,
+    },
+  )
+  return cancel
 }

@@ -2,14 +2,18 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import type { LinkTls } from '@warren/config'
-import { NETWORK_ERRORS, outgoingContext } from '@warren/platform'
+import { connectToHost, NETWORK_ERRORS, outgoingContext } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
 
 /** Several times the size of a typical socket read. */
 const READ_BYTES = 262_144
 
 export class SocketStream implements ByteStream {
-  readonly #socket: Socket
+  readonly #cancel: () => void
+  #socket: Socket | undefined = undefined
+  /** The output from before the connection was established: the protocol header. */
+  #unsent: Buffer[] = []
+  #isPaused = false
 
   /** Throws with a text for the operator if a TLS file named in the address is unusable. */
   constructor(address: BrokerAddress, owner: StreamOwner, configured: LinkTls) {
@@ -23,34 +27,47 @@ export class SocketStream implements ByteStream {
     }
     const { host = '', port, tls } = address
     const place = { host, port, noDelay: true, keepAlive: true, onread }
+    const secure = tls && tlsOptions(host, tls, configured)
     // Node.js documents `onread` for TLS, although its type declarations omit it.
-    this.#socket = tls === undefined ? connect(place) : connectTls({ ...place, ...tlsOptions(host, tls, configured) })
-    this.#socket.on('drain', () => owner.drained())
-    this.#socket.on('error', (error: NodeJS.ErrnoException) => owner.closed(reasonOf(error, address)))
-    this.#socket.on('close', () => owner.closed('connection closed by the broker'))
+    const open = (route: object): Socket =>
+      secure === undefined ? connect({ ...place, ...route }) : connectTls({ ...place, ...secure, ...route })
+    const failed = (error: NodeJS.ErrnoException): void => owner.closed(reasonOf(error, address))
+    const connected = (socket: Socket): void => {
+      this.#socket = socket
+      socket.on('drain', () => owner.drained())
+      socket.on('error', failed)
+      socket.on('close', () => owner.closed('connection closed by the broker'))
+      if (this.#isPaused) socket.pause()
+      for (const bytes of this.#unsent.splice(0)) socket.write(bytes)
+    }
+    this.#cancel = connectToHost({ host, open }, { connected, failed })
   }
 
   get unsentBytes(): number {
-    return this.#socket.writableLength
+    return this.#socket?.writableLength ?? this.#unsent.reduce((sum, bytes) => sum + bytes.length, 0)
   }
 
   write(bytes: Buffer): void {
-    if (!this.#socket.destroyed) this.#socket.write(bytes)
+    if (this.#socket === undefined) this.#unsent.push(bytes)
+    else if (!this.#socket.destroyed) this.#socket.write(bytes)
   }
 
   pause(): void {
-    this.#socket.pause()
+    this.#isPaused = true
+    this.#socket?.pause()
   }
 
   resume(): void {
-    this.#socket.resume()
+    this.#isPaused = false
+    this.#socket?.resume()
   }
 
   destroy(): void {
-    this.#socket.removeAllListeners()
-    this.#socket.on('error', () => undefined) // Errors no longer matter.
+    this.#cancel()
+    this.#socket?.removeAllListeners()
+    this.#socket?.on('error', () => undefined) // Errors no longer matter.
     // Pending output, such as connection.close, is still sent.
-    this.#socket.destroySoon()
+    this.#socket?.destroySoon()
   }
 }
 
