@@ -10,6 +10,7 @@ import { memoryBytes, memoryLimitBytes } from './application/resource-monitor.ts
 import { EXIT_UNAVAILABLE } from './node/start-error.ts'
 import { DETACHED_FLAGS, startDetached } from './process/detach.ts'
 import { becomeServiceUser, findServiceCheck, logWarnings, serviceProblems } from './process/service-check.ts'
+import { ServiceFiles } from './process/service-files.ts'
 import { usesStreams } from './process/uses-streams.ts'
 
 const EXIT_SOFTWARE = 70
@@ -39,15 +40,17 @@ const sources: Parameters<typeof loadConfig>[0] = {
   ...service?.sources,
   ...FILES,
   readFile(file) {
-    const content = FILES.readFile(file)
+    const content = FILES.readFile(service?.files.ownPath(file) ?? file)
     if (content.ok) readFiles.add(file)
     return content
   },
+  ...(service && { listDirectory: (directory) => FILES.listDirectory(service.files.ownPath(directory)) }),
 }
 const loaded = loadConfig(sources)
 
 if (!loaded.ok) {
-  for (const problem of loaded.error.problems) console.error(`warren: ${escapeControls(redact(problem))}`)
+  for (const problem of [...(service?.files.problems ?? []), ...loaded.error.problems])
+    console.error(`warren: ${escapeControls(redact(service?.files.shown(problem) ?? problem))}`)
   process.exitCode = loaded.error.exitCode
 } else if (loaded.value.kind === 'help') {
   console.log(loaded.value.text)
@@ -58,13 +61,18 @@ if (!loaded.ok) {
   const { checkNode } = await import('./process/check-node.ts')
   // The timers of a node do not keep its process alive. Its ports do, and the check opens none.
   const keepAlive = setInterval(() => undefined, 60_000)
-  const { config, check } = loaded.value
+  const { check } = loaded.value
+  const config = service?.files.translate(loaded.value.config) ?? loaded.value.config
   const found = service && {
     definitions: service.definitions,
-    problems: serviceProblems(config, service.unit, readFiles),
+    problems: [...service.files.problems, ...serviceProblems(config, service.unit, readFiles)],
     warnings: logWarnings(config, service.unit),
   }
-  process.exitCode = await checkNode(config, check, console, found)
+  const output = {
+    log: (line: string) => console.log(service?.files.shown(line) ?? line),
+    error: (line: string) => console.error(service?.files.shown(line) ?? line),
+  }
+  process.exitCode = await checkNode(config, check, output, found)
   clearInterval(keepAlive)
 } else if (isDetached) {
   const { config } = loaded.value
@@ -97,6 +105,7 @@ async function enterService() {
   const { readFileOrFolder } = await import('./node/load-definitions.ts')
   const definitions = definitionsPath === undefined ? undefined : readFileOrFolder(definitionsPath)
   await Promise.allSettled([definitions]) // The check reports a file that cannot be read.
+  const files = new ServiceFiles(unit)
   const changed = becomeServiceUser(unit)
   if (!changed.ok) return exit(changed.error, EXIT_UNAVAILABLE)
   console.log(`Checking ${name} as the user ${unit.user}.`)
@@ -106,6 +115,7 @@ async function enterService() {
   const { workingDirectory } = unit
   return {
     unit,
+    files,
     definitions,
     sources: { argv: found.value.argv, environment, homeDirectory: environment.HOME, workingDirectory },
   }

@@ -4,3 +4,4 @@ export { settlePluginsFile, storeIgnoredSettings } from './formats/ignored-setti
 export { installationIn, installationOf, SERVICE_FLAG } from './installation.ts'
 export { describeService, nodeFilesOf } from './service-description.ts'
 export { readUnit, shippedUnit, type Unit } from './systemd-unit.ts'
+export type { BindMount, Credential } from './unit-files.ts'

@@ -6,7 +6,11 @@ const command = (words: string) => `ExecStart={ path=/x ; argv[]=${words} ; igno
 
 function parse(lines: string[], files = {}, isUpgrade = false) {
   const readFile = (file: string) => (file in files ? ok(files[file]) : { ...fail('no such file'), code: 'ENOENT' })
-  return parseUnit(['LoadState=loaded', 'User=warren', ...lines].join('\n'), { root: '/', isUpgrade }, { readFile })
+  return parseUnit(
+    ['LoadState=loaded', 'User=warren', ...lines].join('\n'),
+    { name: 'warren', root: '/', isUpgrade },
+    { readFile },
+  )
 }
 
 test('the files of variables override the variables of the unit', () => {
@@ -60,4 +64,21 @@ test('the sandbox is not evaluated if the unit has mounts of its own', () => {
     writablePaths: ['/var/lib/warren', '/srv/data', '/dev'],
   })
   expect(parse([...lines, 'BindPaths=/a:/b'])).toMatchObject({ hiddenDirectories: [], writablePaths: undefined })
+})
+
+test('credentials that systemctl cannot print are read from the unit and its drop-ins', () => {
+  const lines = ['Id=warren@a.service', 'FragmentPath=/unit', 'DropInPaths=/drop-in', 'LoadCredential=[unprintable]']
+  const { credentials, environment } = parse(lines, {
+    '/unit': 'LoadCredential=removed:/old\n',
+    '/drop-in': '[Service]\nLoadCredential=\n# LoadCredential=comment:/x\nLoadCredential = key.pem:%E/tls/%i.pem\n',
+  })
+  expect(credentials).toEqual([{ id: 'key.pem', kind: 'load', value: '/etc/tls/a.pem', isEncrypted: false }])
+  expect(environment).toEqual({ CREDENTIALS_DIRECTORY: '/run/credentials/warren@a.service' })
+})
+
+test('bind mounts have a source and a target', () => {
+  expect(parse(['BindPaths=-/a:/b:rbind', 'BindReadOnlyPaths=/c']).bindMounts).toEqual([
+    { source: '/a', target: '/b', isOptional: true },
+    { source: '/c', target: '/c', isOptional: false },
+  ])
 })

@@ -9,6 +9,14 @@ import { fail, ok, type Result } from '@warren/kernel'
 import { type FileSources, matchingFiles } from '../file/config-files.ts'
 import { FILES, type FileSystem, isAbsent } from '../file/file-system.ts'
 import { type Environment, SERVICE_FLAG, SERVICE_USER } from './installation.ts'
+import {
+  type BindMount,
+  CREDENTIAL_PROPERTIES,
+  type Credential,
+  credentialsDirectory,
+  parseBindMount,
+  parseCredentials,
+} from './unit-files.ts'
 
 export interface Unit {
   /** The arguments of `warren`. Undefined if the unit starts it through a shell or another script. */
@@ -22,6 +30,9 @@ export interface Unit {
   readonly hiddenDirectories: readonly string[]
   /** Undefined if the sandbox does not restrict writing, or in a way that is not evaluated here. */
   readonly writablePaths: readonly string[] | undefined
+  readonly bindMounts: readonly BindMount[]
+  /** Their directory is the variable `CREDENTIALS_DIRECTORY`. */
+  readonly credentials: readonly Credential[]
   /** The files with variables that could not be read. */
   readonly problems: readonly string[]
 }
@@ -38,6 +49,7 @@ const PROPERTIES = [
   ...['LoadState', 'DropInPaths', 'ExecStart', 'Environment', 'EnvironmentFiles', 'UnsetEnvironment'],
   ...['WorkingDirectory', 'User', 'Group', 'SupplementaryGroups'],
   ...['ProtectSystem', 'ProtectHome', 'PrivateTmp', 'ReadWritePaths', ...Object.keys(OWN_DIRECTORIES), ...MOUNTS],
+  ...CREDENTIAL_PROPERTIES,
 ]
 const PROGRAMS = ['warren', 'warren.js', 'rabbitmq-server']
 const TEMPORARY_DIRECTORIES = ['/tmp', '/var/tmp']
@@ -59,6 +71,8 @@ export function shippedUnit(root: string): Unit {
     groups: [SERVICE_USER],
     hiddenDirectories: [],
     writablePaths: undefined,
+    bindMounts: [],
+    credentials: [],
     problems: [],
   }
 }
@@ -69,11 +83,15 @@ export function readUnit(name: string, root: string, isUpgrade = false): Result<
   const args = ['show', `--property=${PROPERTIES.join()}`, '--', name]
   const { status, stdout, stderr, error } = spawnSync('systemctl', args, { encoding: 'utf8', timeout: SYSTEMCTL_MS })
   if (status !== 0) return fail(`systemctl could not show ${name}: ${error?.message ?? stderr.trim()}`)
-  return ok(parseUnit(stdout, { root, isUpgrade }, FILES))
+  return ok(parseUnit(stdout, { name, root, isUpgrade }, FILES))
 }
 
 /** `text` is the output of `systemctl show`. */
-export function parseUnit(text: string, given: { root: string; isUpgrade: boolean }, files: FileSystem): Unit {
+export function parseUnit(
+  text: string,
+  given: { name: string; root: string; isUpgrade: boolean },
+  files: FileSystem,
+): Unit {
   const lines = text.split('\n')
   const all = (key: string): string[] =>
     lines.flatMap((line) => (line.startsWith(`${key}=`) ? [line.slice(key.length + 1)] : []))
@@ -83,7 +101,11 @@ export function parseUnit(text: string, given: { root: string; isUpgrade: boolea
 
   const problems: string[] = []
   const sources = { ...files, workingDirectory: '/', environment: {} }
+  const credentials = parseCredentials(all, [one('FragmentPath'), ...words('DropInPaths')], files)
   const variables = new Map([
+    ...(credentials.length > 0
+      ? [['CREDENTIALS_DIRECTORY', credentialsDirectory(one('Id') || given.name)] as const]
+      : []),
     ...(given.isUpgrade ? [['WARREN_INSTALLATION', given.root] as const] : []),
     ...words('Environment').map((word) => [word.replace(/=.*/s, ''), word.replace(/^.*?=/s, '')] as const),
     ...all('EnvironmentFiles').flatMap((line) => readVariables(line, sources, problems)),
@@ -114,6 +136,8 @@ export function parseUnit(text: string, given: { root: string; isUpgrade: boolea
     groups: [one('Group') || user, ...words('SupplementaryGroups')],
     hiddenDirectories: hasMounts ? [] : [...homes, ...temporary],
     writablePaths: hasMounts || given.isUpgrade || one('ProtectSystem') !== 'strict' ? undefined : writable,
+    bindMounts: [...words('BindPaths'), ...words('BindReadOnlyPaths')].map(parseBindMount),
+    credentials,
     problems,
   }
 }

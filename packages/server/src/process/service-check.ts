@@ -5,12 +5,13 @@
  */
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
-import { dirname, join, resolve, sep } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import type { Config } from '@warren/config'
 import { installationIn, readUnit, shippedUnit, type Unit } from '@warren/config/service'
 import { errorMessage, fail, ok, type Result } from '@warren/kernel'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import { EXIT_CONFIG, EXIT_UNAVAILABLE, StartError } from '../node/start-error.ts'
+import { isWithin } from './service-files.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -133,7 +134,7 @@ function writeProblem(directory: string, { writablePaths, user }: Unit): string 
     return undefined
   } catch (error) {
     // systemd or the node creates a missing directory.
-    const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT'
+    const isMissing = Error.isError(error) && 'code' in error && error.code === 'ENOENT'
     return isMissing ? undefined : `the user ${user} cannot write to ${directory}: ${errorMessage(error)}`
   }
 }
@@ -160,10 +161,6 @@ function tlsFilesIn(value: unknown): readonly string[] {
   return entries.flatMap(([key, member]) =>
     typeof member === 'string' && /^(?:caCert|cert|key)File$/.test(String(key)) ? [member] : tlsFilesIn(member),
   )
-}
-
-function isWithin(path: string, directory: string): boolean {
-  return `${path}${sep}`.startsWith(join(directory, sep))
 }
 
 function idOrName(text: string): string | number {
