@@ -256,6 +256,30 @@ test.runIf(hasPython)('an init script in the syntax of version 2 declares, expor
   })
 })
 
+test.runIf(hasPython)('`export definitions` prints the definitions, as in version 2', () => {
+  const [{ code, printed }] = runLines('export definitions')
+  expect(code).toBe(0)
+  expect(JSON.parse(printed).vhosts).toContainEqual({ name: '/' })
+})
+
+test.runIf(hasPython)('the health checks of version 2 pass on a healthy node', () => {
+  const ran = runLines(`
+    health_check local_alarms
+    health_check cluster_wide_alarms
+    health_check node_is_quorum_critical
+    health_check port_listener --port ${port}
+    health_check protocol_listener --protocol amqp`)
+  expect(ran).toMatchObject(Array(5).fill({ code: 0, printed: 'health check passed' }))
+})
+
+test.runIf(hasPython)('the health check of deprecated features names those in use', () => {
+  const [, checked] = runLines(`
+    queues declare --name deprecated --durable false
+    health_check deprecated_features_in_use
+    queues delete --name deprecated`)
+  expect(checked).toMatchObject({ code: 69, complaint: expect.stringContaining('transient_nonexcl_queues') })
+})
+
 test.runIf(hasPython)('every list of version 2 works', () => {
   const [{ printed }] = runLines('help subcommands')
   const lists = [...printed.split('version 2:')[1].matchAll(/rabbitmqadmin (list \w+|\w+ list\w*)/g)]
@@ -272,6 +296,8 @@ test.runIf(hasPython).each([
   ['users declare --name u', 2, 'either --password or --password-hash'],
   ['queues rebalance', 2, 'not supported'],
   ['definitions export -t strip_cmq_keys_from_policies', 2, 'not supported'],
+  ['health_check port_listener --port 1', 69, 'No active listener'],
+  ['-p wrong health_check local_alarms', 69, 'Access refused'],
   ['queues delete --name missing', 65, 'Not found'],
   ['definitions import --file {file}.missing', 65, 'No such file'],
 ])('`%s` exits with %i', (line, code, complaint) => {
