@@ -102,3 +102,34 @@ test('an embedded cluster is complete when it resolves, and one below its target
   onTestFinished(() => broker.stop())
   for (const [index, { url }] of broker.nodes.entries()) expect(await publishTo(url, 'q0')).toBe(index + 1)
 })
+
+test('a running node joins with its configured definitions, but not with a message or a queue of its own', async () => {
+  define(1, 'quorum')
+  writeFileSync(join(folder, 'node.conf'), `load_definitions = ${file}\n`)
+  const [first, second] = await localNodes(2, folder, ['--config', join(folder, 'node.conf')])
+  for (const node of [first, second]) {
+    onTestFinished(() => node.kill())
+    node.start()
+  }
+  await Promise.all([first.ready(), second.ready()])
+  const joinFirst = () => second.mustCtl('join_cluster', `${first.name}:${first.options.clusterPort}`)
+
+  await publishTo(second.uri, 'q0')
+  const connection = await connect(second.uri)
+  const channel = await connection.createChannel()
+  await expect(joinFirst(), 'a ready message').rejects.toThrow('would delete the data')
+  const message = await channel.get('q0')
+  await expect(joinFirst(), 'an unacknowledged message').rejects.toThrow('would delete the data')
+  channel.ack(message)
+  await channel.assertQueue('own')
+  await expect(joinFirst(), 'an empty queue').rejects.toThrow('would delete the data')
+  await channel.deleteQueue('own')
+  await connection.close()
+
+  await second.stop()
+  second.start()
+  await second.ready()
+  await joinFirst()
+  expect(await publishTo(first.uri, 'q0')).toBe(1)
+  expect(await publishTo(second.uri, 'q0')).toBe(2)
+})

@@ -74,6 +74,9 @@ export class FakeNode implements NodeControl {
   async forceReset(): Promise<void> {
     this.calls.push('forceReset')
   }
+  async hasOnlyConfiguredData() {
+    return false
+  }
   async savedOnDisk() {
     return []
   }

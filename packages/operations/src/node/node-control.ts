@@ -358,6 +358,8 @@ export interface NodeControl {
   lastMetadata(): Promise<Metadata | undefined>
   /** The messages that wait in this node's files for republishing. Empty unless the application is stopped. */
   savedOnDisk(): Promise<readonly SavedOnDisk[]>
+  /** True if a standalone node has no message, and no durable object besides those of `load_definitions`. */
+  hasOnlyConfiguredData(): Promise<boolean>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */

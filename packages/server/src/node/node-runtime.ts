@@ -262,6 +262,14 @@ export class NodeRuntime implements NodeControl {
     })
   }
 
+  hasOnlyConfiguredData(): Promise<boolean> {
+    return this.#runner.inTurn(async () => {
+      const app = this.app()
+      if (app === undefined) return this.#runner.state.kind === 'stopped' && this.#ownData.isEmpty()
+      return this.#ownData.isOnlyConfigured(app.metadata) && !(await app.mayHaveMessages())
+    })
+  }
+
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>> {
     return this.#whileStopped(() => this.#membership.changeRole(role))
   }
@@ -445,7 +453,7 @@ export class NodeRuntime implements NodeControl {
   async #loadAndServe(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
     if (this.#loadedAs !== this.id && !app.isStandby) {
       const imports = this.#options.config.definitionsFile !== undefined
-      if (imports && this.#discovery.isProvisional) await this.#ownData.beginImport(app.metadata)
+      if (imports && this.otherMembers.length === 0) await this.#ownData.beginImport(app.metadata)
       const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
       await this.#ownData.endImport(app.metadata)
       if (pending !== undefined) return pending

@@ -405,6 +405,21 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.broker.directory.get(record).consumers(resolve))
   }
 
+  /** False if every queue of the cluster has reported that it is empty. */
+  async mayHaveMessages(): Promise<boolean> {
+    const { directory } = this.#application.broker
+    for (const record of [...this.metadata.queues()]) {
+      if (record.leader === this.#self && directory.isIdle(record)) continue
+      const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) =>
+        directory.get(record).statistics(resolve),
+      )
+      if (!statistics.ok) return true
+      const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, messagesDeadLettered = 0 } = statistics.value
+      if (messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered > 0) return true
+    }
+    return false
+  }
+
   deleteQueue(
     record: QueueRecord,
     options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },

@@ -218,16 +218,17 @@ async function joinWhileRunning(
       `Node ${node.name} is already clustered with ${others.join(', ')}. To leave that cluster, ${RESET_ADVICE}`,
     )
   }
-  const dataLoss = (): Failure | undefined => {
+  const dataLoss = async (): Promise<Failure | undefined> => {
     const data = describeLocalData(metadata, node)
+    if (data.length === 0 || (await node.hasOnlyConfiguredData())) return undefined
     const text = `Joining a cluster would delete the data of node ${node.name}: ${data.join(', ')}. To discard it, ${RESET_ADVICE}`
-    return data.length === 0 ? undefined : refused(text)
+    return refused(text)
   }
-  const refusal = dataLoss()
+  const refusal = await dataLoss()
   if (refusal !== undefined) return refusal
   await node.stopApp()
   // A client may have declared a queue and published to it while the application was stopping.
-  const reply = dataLoss() ?? (await join(node, seed, role))
+  const reply = (await dataLoss()) ?? (await join(node, seed, role))
   const started = await node.startApp()
   return started.ok ? reply : startRefused(started.error, node.name)
 }

@@ -31,7 +31,7 @@ export class OwnData {
 
   /** Precedes the import of `load_definitions`. */
   async beginImport(metadata: Metadata): Promise<void> {
-    await this.#store(this.#isOnlyConfigured(metadata) ? IMPORTING : undefined)
+    await this.#store(this.isOnlyConfigured(metadata) ? IMPORTING : undefined)
   }
 
   /** Must be called before the node serves, in every start, because an earlier one may have left its import unfinished. */
@@ -56,7 +56,7 @@ export class OwnData {
     const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
     if (metadata === undefined) return false
     const isShared = sharedHashes.length > 0 && sharedHashes.includes(hashOf(metadata))
-    if (!isShared && !this.#isOnlyConfigured(metadata)) return false
+    if (!isShared && !this.isOnlyConfigured(metadata)) return false
     try {
       if (metadata.queueCount === 0) return true
       for (const folder of await openGroupFolders(disk)) {
@@ -70,7 +70,8 @@ export class OwnData {
     }
   }
 
-  #isOnlyConfigured(metadata: Metadata): boolean {
+  /** Whether the definitions are only the defaults, or those of `load_definitions`. */
+  isOnlyConfigured(metadata: Metadata): boolean {
     const { identity, hasOnlyDefaults, hashOf } = this.#dependencies
     const { configuredHash, contacts } = identity.now
     // Another member may have messages in the imported queues.
