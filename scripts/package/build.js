@@ -94,5 +94,8 @@ async function build({ rolldown }) {
   copyFileSync(join(root, 'packages/server/src/embedded/api.ts'), join(dist, 'api.d.ts'))
   const types = "export * from './api.js'\nexport declare const startBroker: import('./api.js').StartBroker\n"
   writeFileSync(join(dist, 'index.d.ts'), types)
+  copyFileSync(join(root, 'scripts/package/commonjs-entry.cjs'), join(dist, 'index.cjs'))
+  copyFileSync(join(dist, 'api.d.ts'), join(dist, 'api.d.cts'))
+  writeFileSync(join(dist, 'index.d.cts'), types.replaceAll('api.js', 'api.cjs'))
   return output.flatMap((file) => file.moduleIds ?? [])
 }

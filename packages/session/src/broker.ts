@@ -472,8 +472,8 @@ export class Broker {
   }
 
   /** Ends all connections without waiting for their clients. */
-  destroyConnections(): void {
-    for (const connection of this.#connections.values()) connection.destroy(this.stopCause)
+  destroyConnections(cause: Cause = this.stopCause): void {
+    for (const connection of this.#connections.values()) connection.destroy(cause)
   }
 
   /** Closes the clients, and then the queues. The caller closes the message log. */

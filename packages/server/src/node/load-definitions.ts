@@ -143,13 +143,16 @@ async function readDefinitions(
 }
 
 /** Like the rest of a start, the import waits for a quorum. */
-async function importAll(
+export async function importAll(
   place: ImportPlace,
   files: readonly DefinitionsFile[],
-  { log, signal, vhost }: LoadOptions & ImportOptions,
+  { log, signal, vhost, user }: LoadOptions & ImportOptions,
 ): Promise<void> {
   for (;;) {
-    const outcome = await importFiles(place, files, vhost === undefined ? {} : { vhost })
+    const outcome = await importFiles(place, files, {
+      ...(vhost !== undefined && { vhost }),
+      ...(user !== undefined && { user }),
+    })
     if (outcome.ok) {
       for (const [at, { name: file }] of files.entries()) {
         for (const warning of outcome.value[at] ?? [])

@@ -1,5 +1,6 @@
 /** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
@@ -54,6 +55,8 @@ const ANY_JSON = jsonPayload<Json>(() => true)
 /** The request type of ctl queries between members. Each action replaces the timeout with its own. */
 const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
+/** A destroyed socket closes in the next turn, but its remaining input may wait behind an alarm. */
+const DROP_MS = 5_000
 const PRIMARY_UNREACHABLE: Unavailable = { kind: 'unavailable', text: 'the primary site is unreachable' }
 
 interface RunningAppOptions {
@@ -108,7 +111,7 @@ export class RunningApp implements AppControl {
     answerPeers(application.metadata, CTL_REQUEST, (query, answer) => {
       // Answering the query and encoding a very large answer may both throw.
       const respond = async () => answer(ok(await answerPeer(query)))
-      respond().catch((error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))))
+      respond().catch((error: unknown) => answer(fail(Error.isError(error) ? error.message : String(error))))
     })
   }
 
@@ -160,6 +163,16 @@ export class RunningApp implements AppControl {
     clientListeners.close('stopped')
     shovels.stop()
     return new Promise((resolve) => broker.stopClients(resolve))
+  }
+
+  /** Closes every client connection without a closing handshake. Resolves when the node has released them. */
+  async dropConnections(): Promise<void> {
+    const { broker } = this.#application
+    const serials = new Set(broker.listConnections().map(({ serial }) => serial))
+    broker.destroyConnections('closedByOperator')
+    const deadlineMs = performance.now() + DROP_MS
+    while ([...broker.eachConnection(serials)].length > 0 && performance.now() < deadlineMs) await sleep(1)
+    await this.barrier() // The connections' exclusive queues are deleted by then.
   }
 
   stop(): Promise<void> {
@@ -450,7 +463,7 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
     await opening
     return ok(undefined)
   } catch (error) {
-    return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind: 'unavailable', text: Error.isError(error) ? error.message : String(error) })
   }
 }
 

@@ -3,40 +3,17 @@
  * of a start. The metadata is that of a new cluster in memory. Nothing is written, and no port is opened.
  */
 import { Oauth2Provider, openBackends } from '@warren/auth-backends'
-import { type ControlLanes, type LocalMember, MemoryRaftStore, MetadataService } from '@warren/cluster'
-import { type CheckRequest, type Config, cookieProblem, passwordProblem, VERSION } from '@warren/config'
-import {
-  escapeControls,
-  type Incarnation,
-  type Log,
-  type LogFields,
-  nodeHost,
-  redact,
-  SILENT_LOG,
-  type VhostName,
-} from '@warren/kernel'
+import { type CheckRequest, type Config, cookieProblem } from '@warren/config'
+import { escapeControls, type Log, type LogFields, redact, SILENT_LOG, type VhostName } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import { definitionSections, type ImportPlace } from '@warren/operations'
-import {
-  CertificateReloader,
-  errorWithAdvice,
-  hashPassword,
-  NODE_CLOCK,
-  NODE_PASSWORD_HASH,
-  NODE_RANDOM,
-  NODE_TIMERS,
-} from '@warren/platform'
-import { proposalFiltersOf, proposalRulesOf } from '../application/application.ts'
-import { foundConfiguredCluster } from '../application/first-boot.ts'
-import { newIdentity } from '../membership/identity.ts'
+import { CertificateReloader, errorWithAdvice, NODE_CLOCK } from '@warren/platform'
 import { API_PURPOSE, METRICS_PURPOSE } from '../node/http-ports.ts'
-import { applyConfiguredTopology, type FileContents, importPath } from '../node/load-definitions.ts'
+import { type FileContents, importPath } from '../node/load-definitions.ts'
+import { withNewCluster } from '../node/new-cluster.ts'
 import { loadCertificates } from '../node/open-node.ts'
 import { EXIT_CONFIG } from '../node/start-error.ts'
 import { checkRabbitmqData, watchTls } from './run-node.ts'
-
-/** A cluster of one elects itself at once. The limit is generous for a busy machine. */
-const ELECTION_MS = 60_000
 
 interface CheckOutput {
   log(line: string): void
@@ -117,41 +94,13 @@ async function checkDefinitions(
   log: Log,
   contents: ServiceInputs['definitions'],
 ): Promise<string> {
-  const { nodeName: name, vhostsMax, defaultQueueType } = config
-  const { id, role } = newIdentity(name)
-  const address = { host: nodeHost(name), clusterPort: config.clusterPort, amqpPort: 0 }
-  const service = await clusterInMemory(config, {
-    id,
-    name,
-    role,
-    ...address,
-    incarnation: 1 as Incarnation,
-    version: VERSION,
-  })
-  const place: ImportPlace = {
-    node: {
-      id,
-      hashPassword,
-      verifyPassword: (hash, password) => NODE_PASSWORD_HASH.verify(hash, password),
-      settings: { vhostsMax, defaultQueueType, passwordProblem: (password) => passwordProblem(config, password) },
-    },
-    app: {
-      metadata: service.current,
-      propose: (command) => new Promise((resolve) => service.propose(command, resolve)),
-      proposalRules: () => proposalRulesOf(config),
-    },
-  }
-  // The queues are imported as if the other nodes had joined.
-  const options = { config: { ...config, targetClusterSize: 0 }, log, signal: AbortSignal.abort() }
-  try {
-    await applyConfiguredTopology(place, options)
+  return withNewCluster(config, log, async (place) => {
     const into = vhost === undefined ? {} : { vhost: await withVhost(place, vhost as VhostName) } // Validated there.
-    if (definitions !== undefined) await importPath(place, definitions, { ...options, ...into }, contents)
-    const counts = definitionSections(service.current).map(({ name, items }) => `${name}: ${[...items].length}`)
+    const options = { config, log, signal: AbortSignal.abort(), ...into }
+    if (definitions !== undefined) await importPath(place, definitions, options, contents)
+    const counts = definitionSections(place.app.metadata).map(({ name, items }) => `${name}: ${[...items].length}`)
     return `A new cluster would have ${counts.join(', ').replaceAll('_', ' ')}.`
-  } finally {
-    await new Promise<void>((resolve) => service.stop(resolve))
-  }
+  })
 }
 
 async function withVhost({ app }: ImportPlace, name: VhostName): Promise<VhostName> {
@@ -161,30 +110,6 @@ async function withVhost({ app }: ImportPlace, name: VhostName): Promise<VhostNa
   throw new Error(
     `--check-vhost: ${added.error.kind === 'unavailable' ? added.error.text : domainErrorText(added.error).text}`,
   )
-}
-
-async function clusterInMemory(config: Config, self: LocalMember): Promise<MetadataService> {
-  const store = new MemoryRaftStore(NODE_TIMERS)
-  const lanes: ControlLanes = { listener: undefined, send() {}, setPeers() {}, watchExits() {}, ask() {} } // There is no other member.
-  const service = new MetadataService({
-    self,
-    store,
-    recovery: await foundConfiguredCluster(config, self, store),
-    contacts: [],
-    lanes,
-    clock: NODE_CLOCK,
-    timers: NODE_TIMERS,
-    random: NODE_RANDOM,
-    log: SILENT_LOG,
-    proposalFilters: proposalFiltersOf(config, () => undefined),
-    onFailure(error) {
-      throw error // A store in memory does not fail.
-    },
-  })
-  const started = await new Promise<{ readonly ok: boolean }>((resolve) => service.start(ELECTION_MS, resolve))
-  const isUp = started.ok && (await new Promise<{ readonly ok: boolean }>((resolve) => service.announce(resolve))).ok
-  if (!isUp) throw new Error('the definitions were not checked: the metadata in memory did not start in time')
-  return service
 }
 
 /** Shows the warnings that a start would log. */
