@@ -1,8 +1,8 @@
 // `npm run soak -- installed`: installs the package outside this clone, from a file and from a git URL. It then forms a
-// cluster with the installed programs and runs an embedded broker. It takes some minutes and needs the npm registry.
+// cluster with the installed programs and runs the manual's tests of an embedded broker. It takes some minutes and needs the npm registry.
 //   npm run soak -- installed [--only file|git]
 import { type ChildProcess, execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -26,6 +26,28 @@ for (const path of ['exchanges?columns=name', 'applications', 'limits/vhosts']) 
 }
 console.log(process.version + ': ' + broker.nodes.length + ' nodes in this process')
 await broker.stop()
+`
+
+const EXAMPLES = join(ROOT, 'packages/docs/examples/testing')
+/** The first start of a test runner is slow on a busy machine. */
+const TIMEOUT = '60000'
+const JEST = ['node_modules/jest/bin/jest.js', '--runInBand', '--testTimeout', TIMEOUT]
+/** The arguments of `node` for each example. */
+const RUNNERS: Readonly<Record<string, readonly string[]>> = {
+  'vitest.test.mjs': ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout', TIMEOUT, '--hookTimeout', TIMEOUT],
+  'jest.test.cjs': JEST,
+  'jest.test.mjs': ['--experimental-vm-modules', ...JEST],
+  'node.test.cjs': ['--test'],
+}
+/** Compiled both as an ES module and as CommonJS. */
+const TYPED = `
+import { type BrokerOptions, startBroker } from 'warren'
+export const refusesUnknown: 'node' extends keyof BrokerOptions ? never : true = true
+export async function use(): Promise<string> {
+  await using broker = await startBroker({ definitions: { queues: [] }, nodes: 3 })
+  await Promise.all([broker.reset(), broker.restart(), broker.dropConnections(), broker.nodes[0]?.start()])
+  return broker.username
+}
 `
 
 const { only } = readFlags(USAGE, { only: { type: 'string' } })
@@ -62,6 +84,23 @@ async function tryPackage(name: string, source: string): Promise<void> {
   writeFileSync(join(home, 'embedded.mjs'), EMBEDDED)
   console.log(`${name}: ${run('node', ['embedded.mjs'], home).trim()}`)
   await formCluster(name, home)
+  // Both sources give the same bundle.
+  if (name === (only ?? 'file')) runExamples(name, home)
+}
+
+function runExamples(name: string, home: string): void {
+  run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', 'amqplib', 'jest', 'vitest'], home)
+  cpSync(EXAMPLES, home, { recursive: true })
+  for (const file of readdirSync(EXAMPLES)) {
+    const words = RUNNERS[file] ?? stop(`${file} has no test runner in ${import.meta.filename}`)
+    run('node', [...words, file], home)
+    console.log(`${name}: ${file} passes`)
+  }
+  const typed = ['typed.mts', 'typed.cts']
+  for (const file of typed) writeFileSync(join(home, file), TYPED)
+  const strict = ['--noEmit', '--strict', '--module', 'node16', '--target', 'es2022']
+  run(join(ROOT, 'node_modules/.bin/tsc'), [...strict, ...typed], home)
+  console.log(`${name}: the type declarations compile`)
 }
 
 /** Uses the commands that a new user types. */
