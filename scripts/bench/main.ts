@@ -23,6 +23,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
   pressure: ['./pressure.ts', 'event loop delay with a backlog and misbehaving clients or peers'],
   steps: ['./steps.ts', 'event loop delay while a large message is copied or encoded'],
   devices: ['./protocols/devices/main.ts', 'the cost of MQTT sessions beside Mosquitto; mass reconnects and failover'],
+  embedded: ['./features/embedded.ts', 'the start and the reset of an embedded broker, beside a start of RabbitMQ'],
   transactional: ['./features/transactional.ts', 'transactions per second, and the memory of pending ones'],
   backup: ['./features/backup.ts', 'time, confirm latency and memory of a backup under load, and its restore'],
   scale: ['./scale/main.ts', 'leader changes with many queues, and with a large backlog'],
@@ -38,6 +39,7 @@ const AS_INSTALLED = [
   'streams',
   'stream-scale',
   'backup',
+  'embedded',
   'scale',
   'protocols',
   'sizing',
@@ -61,7 +63,7 @@ else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|encryption|arguments|help)\b/.test(word))
   const comparesRabbitmq =
-    ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
+    ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded', 'embedded'].includes(name) ||
     process.argv.includes('--rabbitmq')
   if (comparesRabbitmq && needsPeer && !selectReferenceRabbitmq())
     console.error("The installation failed. Comparing with Debian's rabbitmq-server instead, if it is installed.")
