@@ -60,9 +60,8 @@ export interface BrokerNode {
 export interface Broker extends BrokerNode, AsyncDisposable {
   readonly nodes: readonly BrokerNode[]
   /**
-   * Deletes all messages and restores the definitions of a first start, after starting any stopped node. Queues are
-   * deleted and declared again, which cancels their consumers. Connections stay open, unless their user or virtual
-   * host is deleted.
+   * Deletes all messages and restores the definitions of a first start, after starting any stopped node. Consumers
+   * are cancelled. Connections stay open, unless their user or virtual host is deleted.
    */
   reset(): Promise<void>
 }

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { join, resolve } from 'node:path'
 import { present, SILENT_LOG } from '@warren/kernel'
-import type { ImportPlace } from '@warren/operations'
+import type { AppControl, NodeControl } from '@warren/operations'
 import { NodeDisk } from '@warren/platform'
 import { readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { withNewCluster } from '../node/new-cluster.ts'
@@ -47,7 +47,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
     const done = resets.then(async () => {
       await cluster.start()
       wanted ??= await recordFirstStart()
-      await resetCluster(placeOf(first), wanted)
+      await resetCluster(new Map(nodes.map(placeOf).map(({ node, app }) => [node.id, app])), wanted)
     })
     resets = Promise.allSettled([done])
     return done
@@ -99,7 +99,7 @@ function nodeView(node: EmbeddedNode, methods: NodeMethods, login: BrokerLogin, 
   }
 }
 
-function placeOf({ runtime, config }: EmbeddedNode): ImportPlace {
+function placeOf({ runtime, config }: EmbeddedNode): { readonly node: NodeControl; readonly app: AppControl } {
   const app = runtime?.app()
   if (runtime === undefined || app === undefined) throw new Error(`${config.nodeName} is not running`)
   return { node: runtime, app }

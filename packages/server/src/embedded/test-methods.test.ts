@@ -176,6 +176,21 @@ test.each([
   expect(await exported(broker)).toEqual(before)
 })
 
+test('a reset forgets deduplication ids and a message that a client has fetched', async () => {
+  const unique = { vhost: '/', name: 'unique', arguments: { 'x-message-deduplication': true } }
+  await using broker = await startBroker({ definitions: { queues: [unique, queue('fetched')] } })
+  const channel = await open(broker.url)
+  for (const _round of ['first', 'second']) {
+    for (const name of ['unique', 'unique', 'fetched'])
+      channel.sendToQueue(name, Buffer.from('order'), { headers: { 'x-deduplication-header': '4711' } }, () => {})
+    await channel.waitForConfirms().catch(() => {})
+    expect((await channel.checkQueue('unique')).messageCount).toBe(1)
+    expect((await channel.get('fetched')).fields.messageCount).toBe(0)
+    await broker.reset()
+    channel.nackAll()
+  }
+})
+
 test('a reset removes what an earlier run has left in the directory', async () => {
   const options = { definitions: SHOP, directory: temporaryFolder(), http: true }
   {
