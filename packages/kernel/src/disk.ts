@@ -46,7 +46,7 @@ export interface DiskFile {
 }
 
 export interface Disk {
-  /** True while a call waits for space, because it cannot fail without having changed anything. */
+  /** True while a call waits for space, in this directory or below it, because it has already changed something. */
   readonly isWaitingForSpace?: boolean
   /** Names of the files in this directory, sorted. */
   list(): Promise<readonly string[]>

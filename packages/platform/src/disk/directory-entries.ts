@@ -5,6 +5,9 @@
  * A failed sync may have discarded the changes that it should have written. Before the next sync, each new entry is
  * therefore moved to its former name and back. A crash in between only loses a change that was not durable yet. A
  * removal cannot be repeated, so a temporary file is created and removed, which makes the directory dirty again.
+ *
+ * If the move back finds the disk full, the entry stays displaced until the next attempt. Only the operations on that
+ * entry wait meanwhile, because the others may free space.
  */
 import { lstat, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,6 +28,7 @@ export class DirectoryEntries {
   readonly #unsynced = new Map<string, { readonly formerName: string | undefined }>()
   readonly #accesses = new Set<Promise<unknown>>()
   #moving: Promise<void> | undefined = undefined
+  #displaced: { readonly name: string; readonly formerName: string } | undefined = undefined
   #running: Promise<void> | undefined = undefined
   #next: Promise<void> | undefined = undefined
 
@@ -34,9 +38,9 @@ export class DirectoryEntries {
     this.#spaceWaiter = spaceWaiter
   }
 
-  /** Runs an operation that depends on the names in the directory, while no entry is being moved. */
-  async access<Value>(operation: () => Promise<Value>): Promise<Value> {
-    while (this.#moving !== undefined) await this.#moving
+  /** Runs an operation on the entries with these names, while no entry is being moved and none of them is displaced. */
+  async access<Value>(names: readonly string[], operation: () => Promise<Value>): Promise<Value> {
+    while (this.#moving !== undefined || this.#isAnyDisplaced(names)) await (this.#moving ?? this.sync())
     const result = operation()
     this.#accesses.add(result)
     try {
@@ -44,6 +48,11 @@ export class DirectoryEntries {
     } finally {
       this.#accesses.delete(result)
     }
+  }
+
+  /** The name under which callers know an entry of the listing. Call it within `access`. */
+  nameOf(listedName: string): string {
+    return listedName === this.#displaced?.formerName ? this.#displaced.name : listedName
   }
 
   added(name: string, formerName?: string): void {
@@ -68,6 +77,11 @@ export class DirectoryEntries {
     return this.#next
   }
 
+  #isAnyDisplaced(names: readonly string[]): boolean {
+    const displaced = this.#displaced
+    return displaced !== undefined && (names.includes(displaced.name) || names.includes(displaced.formerName))
+  }
+
   #startSync(): Promise<void> {
     this.#running = this.#syncUntilDone().finally(() => {
       this.#running = undefined
@@ -79,7 +93,7 @@ export class DirectoryEntries {
     let hasFailed = false
     await this.#spaceWaiter.outlast(this.#path, async () => {
       try {
-        if (hasFailed) await this.#writeAgain()
+        if (hasFailed || this.#displaced !== undefined) await this.#writeAgain()
         const covered = [...this.#unsynced]
         await this.#syncOnce()
         for (const [name, entry] of covered) if (this.#unsynced.get(name) === entry) this.#unsynced.delete(name)
@@ -96,6 +110,7 @@ export class DirectoryEntries {
     this.#moving = promise
     try {
       await Promise.allSettled(this.#accesses)
+      await this.#restore() // First, because the displaced entry may have the name of the temporary file.
       await writeFile(join(this.#path, MOVED), '', { mode: 0o600 })
       await rm(join(this.#path, MOVED))
       for (const [name, { formerName }] of this.#unsynced) await this.#moveAndRestore(name, formerName ?? MOVED)
@@ -118,6 +133,14 @@ export class DirectoryEntries {
       if (errorCode(error) === 'ENOENT') return // Another program has removed the entry.
       throw fileError(path, error)
     }
-    await this.#spaceWaiter.outlast(path, () => rename(formerPath, path))
+    this.#displaced = { name, formerName }
+    await this.#restore()
+  }
+
+  async #restore(): Promise<void> {
+    if (this.#displaced === undefined) return
+    const { name, formerName } = this.#displaced
+    await rename(join(this.#path, formerName), join(this.#path, name))
+    this.#displaced = undefined
   }
 }

@@ -72,11 +72,18 @@ export function readError(path: string, error: unknown): Error {
 /** Waits before a retry on a full disk, and logs the condition at most once a minute. */
 export class DiskSpaceWaiter {
   readonly #log: Log | undefined
+  readonly #parent: DiskSpaceWaiter | undefined
   #loggedAtMs = Number.NEGATIVE_INFINITY
   #blockedCount = 0
 
-  constructor(log: Log | undefined) {
+  constructor(log: Log | undefined, parent?: DiskSpaceWaiter) {
     this.#log = log
+    this.#parent = parent
+  }
+
+  /** The waiter of a subdirectory. Its waits count for this waiter too, which also logs them. */
+  child(): DiskSpaceWaiter {
+    return new DiskSpaceWaiter(undefined, this)
   }
 
   /** True while a call of `outlast` has found the disk full and has not ended. */
@@ -93,22 +100,28 @@ export class DiskSpaceWaiter {
           return await change()
         } catch (error) {
           if (!isDiskFull(error)) throw error
-          if (!isBlocked) this.#blockedCount += 1
+          if (!isBlocked) this.#countBlocked(1)
           isBlocked = true
           await this.wait(fileError(path, error))
         }
       }
     } finally {
-      if (isBlocked) this.#blockedCount -= 1
+      if (isBlocked) this.#countBlocked(-1)
     }
   }
 
   async wait(missing: Error): Promise<void> {
+    if (this.#parent !== undefined) return this.#parent.wait(missing)
     const nowMs = performance.now()
     if (nowMs - this.#loggedAtMs > LOG_INTERVAL_MS) {
       this.#loggedAtMs = nowMs
       this.#log?.error('disk is full: waiting for free space', { reason: errorWithAdvice(missing) })
     }
     await sleep(RETRY_MS)
+  }
+
+  #countBlocked(change: number): void {
+    this.#blockedCount += change
+    if (this.#parent !== undefined) this.#parent.#countBlocked(change)
   }
 }

@@ -3,7 +3,7 @@
  * other operations are rare and use promises. A disk is one directory, and its files have plain names.
  */
 
-import { constants, fdatasync, writev } from 'node:fs'
+import { constants, type Dirent, fdatasync, writev } from 'node:fs'
 import { type FileHandle, lstat, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { assert, type Disk, type DiskDone, type DiskFile, DiskFullError, errorCode, type Log } from '@warren/kernel'
@@ -60,24 +60,27 @@ export class NodeDisk implements Disk {
     this.#entries = new DirectoryEntries(path, () => syncDirectoryAt(path, counts), spaceWaiter)
   }
 
-  /** Covers this directory, its parents and all directories below them. */
   get isWaitingForSpace(): boolean {
     return this.#spaceWaiter.isBlocked
   }
 
   async list(): Promise<readonly string[]> {
-    const entries = await this.#entries.access(() => listEntries(this.#path))
-    const files = entries.filter((entry) => entry.isFile() && !entry.name.endsWith(TEMPORARY))
-    return files.map((entry) => entry.name).sort()
+    const files = (await this.#listEntries()).filter(({ name, entry }) => entry.isFile() && !name.endsWith(TEMPORARY))
+    return files.map(({ name }) => name).sort()
+  }
+
+  #listEntries(): Promise<readonly { readonly name: string; readonly entry: Dirent }[]> {
+    return this.#entries.access([], async () =>
+      (await listEntries(this.#path)).map((entry) => ({ name: this.#entries.nameOf(entry.name), entry })),
+    )
   }
 
   open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
-    return this.#entries.access(async () => {
+    return this.#entries.access([name], async () => {
       const path = this.#pathOf(name)
-      const handle = await openFile(path, mode === 'create' ? 'w+' : 'r+', 0o600).catch((error: unknown) => {
+      const handle = await (mode === 'create' ? this.#create(name) : openFile(path, 'r+')).catch((error: unknown) => {
         throw readError(path, error)
       })
-      if (mode === 'create') this.#entries.added(name)
       try {
         const writing = await openFile(path, constants.O_WRONLY | SYNCED_WRITES)
         return new NodeDiskFile({ path, handle, writing, counts: this.counts })
@@ -88,10 +91,22 @@ export class NodeDisk implements Disk {
     })
   }
 
+  /** An existing file is truncated. Its entry is not new, and so must not be moved after a failed sync. */
+  async #create(name: string): Promise<FileHandle> {
+    try {
+      const handle = await openFile(this.#pathOf(name), 'wx+', 0o600)
+      this.#entries.added(name)
+      return handle
+    } catch (error) {
+      if (errorCode(error) !== 'EEXIST') throw error
+      return openFile(this.#pathOf(name), 'w+', 0o600)
+    }
+  }
+
   async readFile(name: string): Promise<Uint8Array | undefined> {
     try {
       const startedMs = performance.now()
-      const content = await this.#entries.access(() => readWhole(this.#pathOf(name)))
+      const content = await this.#entries.access([name], () => readWhole(this.#pathOf(name)))
       this.counts.reads.add(startedMs, content.length)
       return content
     } catch (error) {
@@ -101,9 +116,10 @@ export class NodeDisk implements Disk {
   }
 
   async replaceFile(name: string, ...parts: readonly Uint8Array[]): Promise<void> {
-    const replace = (): Promise<void> => this.#replace(name, parts)
+    const write = (): Promise<void> => this.#replace(name, parts)
+    const replace = (): Promise<void> => this.#reserve?.cover(write) ?? write()
     let { failedSyncs } = this.#entries
-    await (this.#reserve === undefined ? replace() : this.#reserve.cover(replace))
+    await replace()
     await this.syncDirectory()
     // A failed sync may have discarded the rename. The old file is gone, so the caller cannot be told to keep using it.
     while (failedSyncs !== this.#entries.failedSyncs) {
@@ -126,7 +142,7 @@ export class NodeDisk implements Disk {
       } finally {
         await handle.close()
       }
-      await this.#entries.access(async () => {
+      await this.#entries.access([name], async () => {
         await rename(temporary, target)
         this.#entries.forget(name)
       })
@@ -141,11 +157,11 @@ export class NodeDisk implements Disk {
   }
 
   async sizeOf(name: string): Promise<number> {
-    return (await this.#entries.access(() => stat(this.#pathOf(name)))).size
+    return (await this.#entries.access([name], () => stat(this.#pathOf(name)))).size
   }
 
   rename(name: string, newName: string): Promise<void> {
-    return this.#entries.access(async () => {
+    return this.#entries.access([name, newName], async () => {
       await rename(this.#pathOf(name), this.#pathOf(newName)).catch((error: unknown) => {
         throw fileError(this.#pathOf(newName), error)
       })
@@ -159,9 +175,9 @@ export class NodeDisk implements Disk {
 
   async subdirectory(name: string): Promise<Disk> {
     const path = this.#pathOf(name)
-    const disk = new NodeDisk(path, this.#spaceWaiter, this.counts)
+    const disk = new NodeDisk(path, this.#spaceWaiter.child(), this.counts)
     try {
-      await this.#entries.access(async () => {
+      await this.#entries.access([name], async () => {
         const created = await mkdir(path, { recursive: true, mode: 0o700 })
         if (created !== undefined) this.#entries.added(name)
         await disk.#removeTemporary()
@@ -176,8 +192,7 @@ export class NodeDisk implements Disk {
 
   async listDirectories(): Promise<readonly string[]> {
     const names: string[] = []
-    for (const entry of await this.#entries.access(() => listEntries(this.#path))) {
-      const { name } = entry
+    for (const { name, entry } of await this.#listEntries()) {
       // A link to a volume that is not mounted counts too, so that its data is not taken to be absent.
       const target = entry.isSymbolicLink() ? await stat(this.#pathOf(name)).catch(() => undefined) : entry
       if (target === undefined || target.isDirectory()) names.push(name)
@@ -201,7 +216,7 @@ export class NodeDisk implements Disk {
   async #removeEntry(name: string, remove: (path: string) => Promise<void>): Promise<void> {
     const path = this.#pathOf(name)
     await this.#spaceWaiter.outlast(path, () =>
-      this.#entries.access(async () => {
+      this.#entries.access([name], async () => {
         await remove(path)
         this.#entries.forget(name)
       }),

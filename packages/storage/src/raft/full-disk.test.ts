@@ -131,3 +131,23 @@ test.each(['an append', 'a compaction'])(
     await log.close()
   },
 )
+
+test('a compaction that waits for the sync of the directory blocks the log', async () => {
+  const disk = Object.assign(new MemoryDisk(), { isWaitingForSpace: false })
+  const { log, persist, compact } = await open(disk)
+  await persist({ entries: [entry(1)] })
+  const space = Promise.withResolvers<void>()
+  const replaceFile = disk.replaceFile.bind(disk)
+  disk.replaceFile = async (...parts) => {
+    await replaceFile(...parts)
+    disk.isWaitingForSpace = true
+    await space.promise
+    disk.isWaitingForSpace = false
+  }
+  const compacted = compact(snapshot(1))
+  await vi.waitFor(() => expect(disk.isWaitingForSpace).toBe(true), { interval: 1, timeout: 20_000 })
+  expect(log).toMatchObject({ isBlocked: true, isDiskFull: true, isReserveInUse: true })
+  space.resolve()
+  expect(await compacted).toBeUndefined()
+  expect(log).toMatchObject({ isBlocked: false, isDiskFull: false, isReserveInUse: false })
+})

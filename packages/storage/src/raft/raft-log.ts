@@ -169,12 +169,13 @@ export class RaftLog {
 
   /** Whether the file cannot grow. */
   get isDiskFull(): boolean {
-    return this.#isDiskFull
+    return this.#isDiskFull || this.#disk.isWaitingForSpace === true
   }
 
   /** Whether a write waits for space. Later writes queue behind it. */
   get isBlocked(): boolean {
-    return this.#writeState === 'blocked'
+    // The replacement of the file waits inside the disk if the sync of the directory finds no space.
+    return this.#writeState === 'blocked' || this.#disk.isWaitingForSpace === true
   }
 
   /** Whether the disk is full and the spare space is used up (RAFTLOG-5). */

@@ -11,6 +11,10 @@ export class WatchedDisk implements Disk {
     this.#watch = watch
   }
 
+  get isWaitingForSpace(): boolean {
+    return this.#disk.isWaitingForSpace === true
+  }
+
   async open(name: string, mode: 'create' | 'existing'): Promise<DiskFile> {
     return new WatchedFile(await this.#watch.count(this.#disk.open(name, mode)), this.#watch)
   }

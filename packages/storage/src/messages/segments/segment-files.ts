@@ -76,6 +76,11 @@ export class SegmentFiles {
     return this.#bytes
   }
 
+  /** Whether a change of the directory, such as the creation of a segment, waits for disk space. */
+  get isWaitingForSpace(): boolean {
+    return this.#disk.isWaitingForSpace === true
+  }
+
   get hasSpare(): boolean {
     return this.#spares.length > 0
   }

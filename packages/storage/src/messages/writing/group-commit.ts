@@ -53,6 +53,8 @@ export class GroupCommit {
   #askedSequence = 0
   #failed = false
   #isDiskFull = false
+  /** Whether the next block waits for its file. */
+  #isAllocating = false
   #isEnding = false
   /** The file for the next segment, created while the current one fills. */
   #nextFile: { readonly id: number; readonly file: Promise<SegmentFile | undefined> } | undefined = undefined
@@ -74,7 +76,7 @@ export class GroupCommit {
 
   /** Whether blocks are waiting for disk space. */
   get isDiskFull(): boolean {
-    return this.#isDiskFull
+    return this.#isDiskFull || (this.#isAllocating && this.#files.isWaitingForSpace)
   }
 
   /** Starts writing the appended entries, after the current write if there is one. */
@@ -139,8 +141,10 @@ export class GroupCommit {
   }
 
   #writeAfter(prepared: Promise<unknown>, block: Block): void {
+    this.#isAllocating = true
     prepared.then(
       () => {
+        this.#isAllocating = false
         if (!this.#failed) this.#write(block)
       },
       (error: unknown) => this.fail(new Error('creating a log segment failed', { cause: error })),

@@ -201,6 +201,24 @@ describe.each(Object.entries(ENDS))('a node that delivers on a full disk and is 
   })
 })
 
+test('a log whose next segment waits for the sync of its directory is full, and delivers under its marker', async () => {
+  const { cluster, uid, disk } = await deliverOnFullDisk()
+  const { messageLog } = cluster.node(a)
+  disk.bytesMax = Number.POSITIVE_INFINITY
+  const other = await cluster.declare('other', a)
+  await publish(cluster, other, 3)
+  Object.assign(disk, { isWaitingForSpace: true, syncDirectory: () => new Promise(() => {}) })
+  expect(messageLog.isDiskFull, 'no block waits yet').toBe(false)
+  for (const text of ['y', 'z']) cluster.publish(a, [cluster.handle(a, uid)], text, { bytes: 2_000_000 })
+  await cluster.quiet()
+
+  const sink = new TestSink(2)
+  consume(cluster.handle(a, other), sink, { prefetch: 2 })
+  await pass(cluster, 30)
+  expect(sink.seen).toEqual(['m0', 'm1'])
+  expect(messageLog.isDiskFull).toBe(true)
+})
+
 test('whoever looks behind a consumer finds what that one was to get gone', async () => {
   const { cluster, uid, queue } = await open()
   await publish(cluster, uid, 4)
