@@ -1,17 +1,17 @@
 /**
  * A file that one process at a time can hold. It is claimed by hard-linking a complete file to its name, which is
- * atomic, and can be claimed again once its holder has exited. Without hard links, the complete file is renamed instead.
+ * atomic, and can be claimed again once its holder has exited. Without hard links, it is created exclusively as an
+ * empty file, which the complete file then replaces.
  */
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorCode } from '@warren/kernel'
 
-/**
- * A second lock, held while a stale file is removed or a claim is renamed. Without it, two processes could remove or
- * overwrite each other's new claims.
- */
+/** A second lock, held while a stale file is removed. Without it, two processes could remove each other's claims. */
 export const BREAKING_SUFFIX = '.breaking'
 const ATTEMPTS_MAX = 100
+/** For this many attempts, an empty file counts as a claim that another process is about to complete. */
+const EMPTY_ATTEMPTS_MAX = 50
 const ATTEMPT_PAUSE_MS = 10
 /** The errors of `link` on file systems without hard links, such as SMB shares, exFAT and many FUSE drivers. */
 const NO_HARD_LINKS: ReadonlySet<unknown> = new Set([
@@ -48,9 +48,10 @@ export async function claimFile({ path, token, text, isHeld }: FileClaimant): Pr
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
       if (await install(ownFile, path)) return { kind: 'claimed' }
       const other = await textOf(path)
-      if (other !== undefined && (await isHeld(other))) return { kind: 'held', text: other }
-      // Without a file, its holder has just released it, or another process has the second lock.
-      if (other === undefined || !(await removeStale(path, other))) await delay(ATTEMPT_PAUSE_MS)
+      // Without a file, its holder has just released it, or a network file system has cached its absence.
+      const isChanging = other === undefined || (other === '' && attempt < EMPTY_ATTEMPTS_MAX)
+      if (!isChanging && (await isHeld(other))) return { kind: 'held', text: other }
+      if (isChanging || !(await removeStale(path, other))) await delay(ATTEMPT_PAUSE_MS)
     }
     return { kind: 'contended' }
   } finally {
@@ -77,36 +78,38 @@ async function install(ownFile: string, path: string): Promise<boolean> {
     if (errorCode(error) === 'EEXIST') return false
     if (!NO_HARD_LINKS.has(errorCode(error))) throw error
   }
-  if ((await textOf(path)) !== undefined) return false
-  return withSecondLock(path, async () => {
-    if ((await textOf(path)) !== undefined) return false
+  // A network file system's server decides an exclusive creation, whereas its client may answer a read from a cache.
+  if (!(await createEmpty(path))) return false
+  try {
     await rename(ownFile, path)
     return true
-  })
+  } catch (error) {
+    await rm(path, { force: true })
+    throw error
+  }
+}
+
+/** Returns false if the file exists. */
+async function createEmpty(path: string): Promise<boolean> {
+  try {
+    await writeFile(path, '', { flag: 'wx', mode: 0o600 })
+    return true
+  } catch (error) {
+    if (errorCode(error) === 'EEXIST') return false
+    throw error
+  }
 }
 
 /**
  * Removes the file if it still has the stale content. Returns false if another process is doing so. Only the holder of
  * the second lock removes another process's file, so the content cannot change between the read and the removal.
  */
-function removeStale(path: string, staleText: string): Promise<boolean> {
-  return withSecondLock(path, async () => {
+async function removeStale(path: string, staleText: string): Promise<boolean> {
+  const lock = path + BREAKING_SUFFIX
+  if (!(await createEmpty(lock))) return false
+  try {
     if ((await textOf(path)) === staleText) await rm(path, { force: true })
     return true
-  })
-}
-
-/** Returns false without running `action` if another process has the lock. */
-async function withSecondLock(path: string, action: () => Promise<boolean>): Promise<boolean> {
-  const lock = path + BREAKING_SUFFIX
-  try {
-    await writeFile(lock, '', { flag: 'wx', mode: 0o600 })
-  } catch (error) {
-    if (errorCode(error) === 'EEXIST') return false
-    throw error
-  }
-  try {
-    return await action()
   } finally {
     await rm(lock, { force: true })
   }
