@@ -43,6 +43,8 @@ export interface Identity {
   readonly founding?: StoredMembership['founding']
   /** The hash of the definitions after a start at which all of them came from the configuration (SEPARATE-4). */
   readonly configuredHash?: string | undefined
+  /** The hash of the files of `load_definitions` at that start. */
+  readonly configuredFileHash?: string | undefined
   /** The node that the last `join_cluster` named (SEPARATE-6). */
   readonly seed?: NodeName
   /** The name before the node last followed its host name. */
@@ -91,7 +93,7 @@ export async function readIdentity(disk: Disk, name: NodeName): Promise<Identity
 }
 
 /** Like `readIdentity`, but accepts any node name. */
-export async function readAnyIdentity(disk: Disk): Promise<Identity | undefined> {
+export async function readAnyIdentity(disk: Pick<Disk, 'readFile'>): Promise<Identity | undefined> {
   const bytes = await disk.readFile(IDENTITY_FILE)
   if (bytes === undefined) return undefined
   const stored = parse(bytes)

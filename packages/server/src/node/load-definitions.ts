@@ -29,6 +29,8 @@ interface LoadOptions {
   readonly log: Log
   /** Ends an import that waits for a quorum. */
   readonly signal: AbortSignal
+  /** Receives the hash of the files of `load_definitions`. */
+  readonly onRead?: (fileHash: string) => void
 }
 
 /** The queues and bindings have been skipped. Apply the topology again once `isWaiting` returns false. */
@@ -53,6 +55,7 @@ export async function applyConfiguredTopology(
   const { definitionsFile: path, skipsUnchangedDefinitions, targetClusterSize } = config
   if (path === undefined) return undefined
   const { files, hash: value } = await readDefinitions(path, log)
+  options.onRead?.(value)
   const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
   if (skipsUnchangedDefinitions && imported?.value === value) {
     log.info('definitions unchanged: import skipped', { path })

@@ -151,7 +151,8 @@ export class NodeRuntime implements NodeControl {
       ...readPorts(options.log),
       disk: options.disk,
       identity: this.#identity,
-      hasOnlyDefaults: (metadata) => describeLocalData(metadata, this).length === 0,
+      hasDefinitionsFile: options.config.definitionsFile !== undefined,
+      hasOnlyDefaults: (metadata) => metadata.queueCount === 0 && describeLocalData(metadata, this).length === 0,
       hashOf: definitionsHash,
     })
     const parts = { identity: this.#identity, membership: this.#membership, runner: this.#runner }
@@ -452,10 +453,7 @@ export class NodeRuntime implements NodeControl {
   /** Accepts clients, unless some definitions have to wait for more nodes. */
   async #loadAndServe(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
     if (this.#loadedAs !== this.id && !app.isStandby) {
-      const imports = this.#options.config.definitionsFile !== undefined
-      if (imports && this.otherMembers.length === 0) await this.#ownData.beginImport(app.metadata)
-      const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
-      await this.#ownData.endImport(app.metadata)
+      const pending = await this.#load(app, signal)
       if (pending !== undefined) return pending
       this.#loadedAs = this.id
     }
@@ -463,6 +461,20 @@ export class NodeRuntime implements NodeControl {
     await app.serve()
     await this.#options.additionalNodes?.serve(app, signal)
     return undefined
+  }
+
+  /** Applies the configured topology, and records whether it is all that the node has. */
+  async #load(app: RunningApp, signal: AbortSignal): Promise<PendingDefinitions | undefined> {
+    const imports = this.#options.config.definitionsFile !== undefined
+    if (imports && this.#discovery.isProvisional) await this.#ownData.beginImport(app.metadata)
+    else if (imports && this.otherMembers.length === 0) await this.#ownData.beginStandaloneImport(app.metadata)
+    let fileHash: string | undefined
+    const onRead = (hash: string): void => {
+      fileHash = hash
+    }
+    const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal, onRead })
+    await this.#ownData.endImport(app.metadata, fileHash)
+    return pending
   }
 
   async #serveWhenFormed(state: RunningState, first: PendingDefinitions): Promise<void> {

@@ -17,6 +17,8 @@ const STREAM_SETTINGS = { segmentBytes: 2 ** 29 }
 interface OwnDataDependencies extends ReadPorts {
   readonly identity: IdentityStore
   readonly disk: Disk
+  /** Whether `load_definitions` is set. Without it, a reset would not restore the definitions of an earlier import. */
+  readonly hasDefinitionsFile: boolean
   /** Whether the metadata has only the default user and vhost, as they are configured. */
   readonly hasOnlyDefaults: (metadata: Metadata) => boolean
   readonly hashOf: (metadata: Metadata) => string
@@ -29,15 +31,30 @@ export class OwnData {
     this.#dependencies = dependencies
   }
 
-  /** Precedes the import of `load_definitions`. */
+  /** Precedes the import of `load_definitions` on a node that may be reset automatically. */
   async beginImport(metadata: Metadata): Promise<void> {
     await this.#store(this.isOnlyConfigured(metadata) ? IMPORTING : undefined)
   }
 
-  /** Must be called before the node serves, in every start, because an earlier one may have left its import unfinished. */
-  async endImport(metadata: Metadata): Promise<void> {
+  /**
+   * Precedes the import on any other node without peers. Only an import into an empty node is recorded, so that a
+   * restart does not hash the definitions, which takes seconds for a million queues.
+   */
+  async beginStandaloneImport(metadata: Metadata): Promise<void> {
+    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#store(IMPORTING)
+  }
+
+  /**
+   * Must be called before the node serves, in every start, because an earlier one may have left its import unfinished.
+   * `fileHash` is undefined without `load_definitions`.
+   */
+  async endImport(metadata: Metadata, fileHash: string | undefined): Promise<void> {
     const { identity, hashOf } = this.#dependencies
-    if (identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
+    const { configuredHash, configuredFileHash } = identity.now
+    if (fileHash !== undefined && configuredHash === IMPORTING)
+      await identity.keep({ ...identity.now, configuredHash: hashOf(metadata), configuredFileHash: fileHash })
+    // Without the files that they came from, the node may have the only copy of the definitions.
+    else if (fileHash === undefined || fileHash !== configuredFileHash) await this.#store(undefined)
   }
 
   /** Only while the application is stopped. Undefined if the data cannot be read. */
@@ -72,10 +89,10 @@ export class OwnData {
 
   /** Whether the definitions are only the defaults, or those of `load_definitions`. */
   isOnlyConfigured(metadata: Metadata): boolean {
-    const { identity, hasOnlyDefaults, hashOf } = this.#dependencies
+    const { identity, hasDefinitionsFile, hasOnlyDefaults, hashOf } = this.#dependencies
     const { configuredHash, contacts } = identity.now
     // Another member may have messages in the imported queues.
-    if (configuredHash === undefined || contacts.length > 0) return hasOnlyDefaults(metadata)
+    if (!hasDefinitionsFile || configuredHash === undefined || contacts.length > 0) return hasOnlyDefaults(metadata)
     return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
   }
 
