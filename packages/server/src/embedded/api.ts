@@ -10,7 +10,7 @@ export interface BrokerOptions {
   readonly port?: number
   /** The address to listen on. Default: 127.0.0.1. */
   readonly host?: string
-  /** The directory for durable data, with one subfolder per node. Default: all data is in memory. */
+  /** The directory for durable data, with one subfolder per node, which a running node locks. Default: in memory. */
   readonly directory?: string
   /** The number of nodes in the cluster, up to 16. Default: 1. */
   readonly nodes?: number
@@ -43,7 +43,10 @@ export interface BrokerNode {
   readonly httpUrl: string | undefined
   /** The addresses of the enabled protocols, as in `mqtt://127.0.0.1:40124` and `ws://127.0.0.1:40125/ws`. */
   readonly urls: { readonly [protocol in BrokerProtocol]?: string }
-  /** Closes connections, ports and files, so that the process can exit. Durable data stays for `start`. Idempotent. */
+  /**
+   * Closes connections, ports and files, so that the process can exit. Durable data stays for `start`. A pending
+   * `start`, `restart` or `reset` starts no node afterwards, and rejects instead. Idempotent.
+   */
   stop(): Promise<void>
   /**
    * Starts again on the same ports, and resolves when clients can connect. A node of a cluster waits for the other

@@ -1,7 +1,9 @@
 /** One node of an embedded broker. Its ports and its data outlast a stop, so that it can be started again. */
+import { mkdir } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import { type Disk, type Log, type NodeName, present } from '@warren/kernel'
+import { type DirectoryLock, directoryLockErrorText, lockDirectory } from '@warren/node-files'
 import { LogControl, type LogSink, LoopMonitor, MemoryDisk, NodeDisk, NodeNames, openLog } from '@warren/platform'
 import { IDENTITY_FILE } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
@@ -26,6 +28,8 @@ interface Run {
   readonly node: OpenNode
   readonly log: Log
   readonly loopMonitor: LoopMonitor
+  /** Undefined if the data is in memory. */
+  readonly lock: DirectoryLock | undefined
 }
 
 export class EmbeddedNode {
@@ -122,10 +126,21 @@ export class EmbeddedNode {
     this.#place = { ...this.#place, ports }
   }
 
-  start(): Promise<void> {
+  /** Returns a function that starts the node, unless `cancelStarts` is called in between. */
+  requestStart(): () => Promise<void> {
     const stopCount = this.#stopCount
+    return () => this.#start(stopCount)
+  }
+
+  /** Precedes `stop`. It is separate, because the nodes of a cluster stop one after another. */
+  cancelStarts(): void {
+    this.#stopCount += 1
+  }
+
+  #start(stopCount: number): Promise<void> {
     return this.#inTurn(async () => {
       if (this.#run !== undefined) return
+      if (stopCount !== this.#stopCount) throw new Error(`${this.#place.name} has not started: it was stopped`)
       this.#config = embeddedConfig(this.#options, this.#place, this.#workingDirectory)
       const node = await this.#open()
       let problem = 'it was stopped'
@@ -149,7 +164,6 @@ export class EmbeddedNode {
   }
 
   async stop(): Promise<void> {
-    this.#stopCount += 1
     // A start that waits for other nodes ends only when its application is stopped.
     await Promise.all([this.runtime?.stopApp(), this.#inTurn(() => this.#close())])
   }
@@ -165,6 +179,27 @@ export class EmbeddedNode {
   }
 
   async #open(): Promise<OpenNode> {
+    const lock = this.#memory === undefined ? await this.#lockDirectory() : undefined
+    try {
+      const run = await this.#openRun()
+      this.#run = { ...run, lock }
+      this.#place = { ...this.#place, ports: { ...this.#place.ports, cluster: run.node.clusterPort } }
+      return run.node
+    } catch (error) {
+      await lock?.release()
+      throw error
+    }
+  }
+
+  async #lockDirectory(): Promise<DirectoryLock> {
+    const { directory, name } = this.#place
+    await mkdir(directory, { recursive: true, mode: 0o700 })
+    const lock = await lockDirectory(directory, name)
+    if (!lock.ok) throw new Error(directoryLockErrorText(lock.error))
+    return lock.value
+  }
+
+  async #openRun(): Promise<Omit<Run, 'lock'>> {
     const config = this.#config
     const names = new NodeNames()
     const logControl = new LogControl()
@@ -177,9 +212,7 @@ export class EmbeddedNode {
       loopMonitor.stop()
       throw error
     })
-    this.#run = { node, log, loopMonitor }
-    this.#place = { ...this.#place, ports: { ...this.#place.ports, cluster: node.clusterPort } }
-    return node
+    return { node, log, loopMonitor }
   }
 
   async #openFiles(log: Log): Promise<NodeFiles> {
@@ -211,5 +244,6 @@ export class EmbeddedNode {
     await run.node.runtime.stopApp()
     await run.node.close()
     run.loopMonitor.stop()
+    await run.lock?.release()
   }
 }

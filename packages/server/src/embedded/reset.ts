@@ -29,11 +29,9 @@ const BATCH_SIZE = 256
 /** These exchanges remember nothing about the messages that they have routed. */
 const STATELESS_TYPES: ReadonlySet<string> = new Set(['direct', 'fanout', 'topic', 'headers'])
 
+type ClusterApp = Pick<AppControl, 'metadata' | 'propose' | 'queueStatistics' | 'purgeQueue'>
 /** The running applications of all nodes. The first one proposes the changes. */
-export type ClusterApps = ReadonlyMap<
-  NodeId,
-  Pick<AppControl, 'metadata' | 'propose' | 'queueStatistics' | 'purgeQueue'>
->
+export type ClusterApps = ReadonlyMap<NodeId, ClusterApp>
 
 export type RecordedDefinitions = ReturnType<typeof recordDefinitions>
 
@@ -75,7 +73,11 @@ export async function resetCluster(apps: ClusterApps, wanted: RecordedDefinition
   }
   const now = recordDefinitions(app.metadata)
   const kept = await purgeableQueues(apps, now, wanted)
+  // A queue that is declared again is never purged, so no kept queue may still have a message to dead-letter into it.
+  const declaresQueues = wanted.queues.filter(isDefined).length > kept.size
+  if (declaresQueues) await purgeAll(apps, app, kept)
   await proposeAll(topologyRemovals(now, wanted, kept), ALREADY_GONE)
+  if (declaresQueues) await purgeAll(apps, app, kept) // The deleted queues could dead-letter until now.
   await proposeAll(otherRemovals(now, wanted), ALREADY_GONE)
   // Each step needs the one before it, and a node checks a command against its metadata before it proposes it.
   const left = recordDefinitions(app.metadata)
@@ -86,9 +88,12 @@ export async function resetCluster(apps: ClusterApps, wanted: RecordedDefinition
     destination.kind === 'exchange' || app.metadata.queue(vhost, destination.name) !== undefined
   const bindings = without(wanted.bindings, left.bindings, bindingKey).filter(hasDestination)
   await proposeAll(bindings.map((binding) => ({ ...binding, kind: 'bind' })))
+  await purgeAll(apps, app, kept)
+}
 
-  // All purges start in one turn, so that no message moves to a queue that has been purged already.
-  const purged = left.queues.filter(({ uid }) => kept.has(uid))
+/** All purges start in one turn, so that no message moves to a queue that has been purged already. */
+async function purgeAll(apps: ClusterApps, app: ClusterApp, uids: ReadonlySet<QueueUid>): Promise<void> {
+  const purged = [...app.metadata.queues()].filter(({ uid }) => uids.has(uid))
   for (const outcome of await Promise.all(purged.map((queue) => (apps.get(queue.leader) ?? app).purgeQueue(queue))))
     if (!outcome.ok) throw new Error(`the reset has failed: a queue cannot be purged (${outcome.error.kind})`)
 }

@@ -3,10 +3,10 @@
  * runs, without the process-wide parts: it handles no signals, `ctl` does not find it, and it never exits the process.
  */
 import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { present, SILENT_LOG } from '@warren/kernel'
+import { errorCode, present, SILENT_LOG } from '@warren/kernel'
 import type { AppControl, NodeControl } from '@warren/operations'
-import { NodeDisk } from '@warren/platform'
 import { readAnyIdentity } from '../lifecycle/identity-file.ts'
 import { withNewCluster } from '../node/new-cluster.ts'
 import type { Broker, BrokerNode, BrokerOptions } from './api.ts'
@@ -15,7 +15,10 @@ import { EmbeddedNode } from './embedded-node.ts'
 import { type BrokerLogin, InitialDefinitions } from './initial-definitions.ts'
 import { type RecordedDefinitions, recordDefinitions, resetCluster } from './reset.ts'
 
-type NodeMethods = Pick<BrokerNode, 'start' | 'stop' | 'dropConnections'>
+interface NodeMethods extends Pick<BrokerNode, 'stop' | 'dropConnections'> {
+  /** Returns a function that starts the nodes, and rejects if `stop` has been called in between. */
+  requestStart(): () => Promise<void>
+}
 
 /** Resolves when clients can connect. Rejects for an invalid option, a port in use or an unwritable directory. */
 export async function startBroker(options: BrokerOptions = {}): Promise<Broker> {
@@ -25,7 +28,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
   const nodes = (await placesOf(options)).map((place) => new EmbeddedNode(options, place, cookie))
   const first = present(nodes[0], 'the first node')
   const initial = new InitialDefinitions(file, first.config)
-  const cluster = clusterOf(nodes)
+  const cluster = methodsOf(nodes)
   let login: BrokerLogin
   try {
     await boot(nodes)
@@ -44,8 +47,9 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
     })
   let resets: Promise<unknown> = Promise.resolve()
   const reset = (): Promise<void> => {
+    const start = cluster.requestStart()
     const done = resets.then(async () => {
-      await cluster.start()
+      await start()
       wanted ??= await recordFirstStart()
       await resetCluster(new Map(nodes.map(placeOf).map(({ node, app }) => [node.id, app])), wanted)
     })
@@ -56,7 +60,7 @@ export async function startBroker(options: BrokerOptions = {}): Promise<Broker> 
   const view = (node: EmbeddedNode, methods: NodeMethods): BrokerNode => nodeView(node, methods, login, options)
   return {
     ...view(first, cluster),
-    nodes: nodes.map((node) => view(node, node)),
+    nodes: nodes.map((node) => view(node, methodsOf([node]))),
     reset,
     [Symbol.asyncDispose]: cluster.stop,
   }
@@ -72,10 +76,14 @@ async function boot(nodes: readonly EmbeddedNode[]): Promise<void> {
   for (const node of nodes) await node.awaitClients()
 }
 
-function clusterOf(nodes: readonly EmbeddedNode[]): NodeMethods {
+function methodsOf(nodes: readonly EmbeddedNode[]): NodeMethods {
   return {
-    start: async () => void (await Promise.all(nodes.map((node) => node.start()))),
+    requestStart() {
+      const starts = nodes.map((node) => node.requestStart())
+      return async () => void (await Promise.all(starts.map((start) => start())))
+    },
     async stop() {
+      for (const node of nodes) node.cancelStarts()
       // Stopping in reverse order keeps a majority for as long as it is needed.
       for (const node of nodes.toReversed()) await node.stop()
     },
@@ -93,8 +101,8 @@ function nodeView(node: EmbeddedNode, methods: NodeMethods, login: BrokerLogin, 
     ...login,
     ...addresses,
     stop: () => methods.stop(),
-    start: () => methods.start(),
-    restart: () => methods.stop().then(() => methods.start()),
+    start: () => methods.requestStart()(),
+    restart: () => methods.stop().then(methods.requestStart()),
     dropConnections: () => methods.dropConnections(),
   }
 }
@@ -129,7 +137,8 @@ async function placesOf(options: BrokerOptions): Promise<NodePlace[]> {
 async function clusterPorts(folder: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const ports = new Map<string, number>()
   for (const name of names) {
-    const identity = await readAnyIdentity(await NodeDisk.open(join(folder, name)))
+    // The directory is not locked yet, so it is only read: opening it as a disk would remove its temporary files.
+    const identity = await readAnyIdentity({ readFile: (file) => readIfPresent(join(folder, name, file)) })
     for (const contact of identity?.contacts ?? []) ports.set(contact.name, contact.clusterPort)
   }
   const left = [...ports.keys()].filter((name) => !names.includes(name))
@@ -137,4 +146,13 @@ async function clusterPorts(folder: string, names: readonly string[]): Promise<R
   throw new Error(
     `${folder} holds a cluster of ${names.length + left.length} nodes: start it with that number of nodes`,
   )
+}
+
+async function readIfPresent(path: string): Promise<Uint8Array | undefined> {
+  try {
+    return await readFile(path)
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return undefined
+    throw error
+  }
 }
