@@ -238,6 +238,10 @@ export class FakeApp implements AppControl {
     return []
   }
 
+  discards(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }
@@ -266,6 +270,7 @@ export class FakeApp implements AppControl {
     },
   }
   messages(): undefined {}
+  scanMessages(): undefined {}
 
   contents: QueueContents | undefined
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {

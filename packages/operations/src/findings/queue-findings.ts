@@ -1,6 +1,6 @@
 /** Derives the findings of one queue from its messages and its recent rates. The first finding is the main cause. */
 
-import { BURST_FACTOR, type QueueTrend, type StreamDamageFacts } from '@warren/broker'
+import { BURST_FACTOR, type QueueTrend, SERIES_PAUSE_MS, type StreamDamageFacts } from '@warren/broker'
 import { COMMIT_QUEUE, type QueueRecord, retainedFrom, roleOf, servedResource } from '@warren/model'
 import { isBacklogName } from '@warren/shovel'
 import type { LeaderQueueState } from '../node/node-reports.ts'
@@ -17,10 +17,14 @@ const DAMAGED_RANGES_MAX = 20
 const BLOCKING_QUEUES_MAX = 10
 /** A shovel's queue is reported from this part of its limit on, so that the warning comes before the first nack. */
 const FULL_PART = 0.8
+/** Fewer dead-lettered messages in a series are single failures, which a dead-letter queue exists to keep. */
+const DEAD_LETTER_GROWTH_MIN = 10
 
 export interface QueueContext {
   readonly wallMs: number
   readonly isDeadLetterTarget: QueueTest
+  /** Whether the queue's dead-letter exchange may route to another queue. */
+  readonly leadsToQueue: QueueTest
   /** Whether the first ready message has a TTL of its own. */
   readonly hasExpiringHead: QueueTest
   /** For a queue of dropped messages: false if its source has no dead-letter exchange, and retains them on request. */
@@ -107,7 +111,27 @@ const MESSAGE_CHECKS: readonly Check[] = [
   },
 ]
 
+/** Dead-lettered messages collect in a queue that is neither consumed nor part of a retry or a delay. */
+const deadLettersGrowing: Check = ({ record, numbers, deadLetterArrivals: arrivals }, { wallMs, leadsToQueue }) => {
+  if (arrivals === undefined || wallMs - arrivals.lastAtMs > SERIES_PAUSE_MS) return undefined
+  if (numbers.consumers > 0 || roleOf(record.name).isInternal) return undefined
+  const growth = Math.min(arrivals.count, numbers.messagesReady - arrivals.lowestReady)
+  if (growth < DEAD_LETTER_GROWTH_MIN) return undefined
+
+  const { deadLetterExchange, messageTtlMs } = record.settings
+  const passesOn = leadsToQueue(record)
+  if (passesOn && messageTtlMs !== undefined) return undefined // The wait queue of a retry loop.
+  // Expired messages are also what a delay queue sends to a work queue. They count only at the end of a dead-letter
+  // route, which a policy for all queues marks by giving the dead-letter queue its own exchange.
+  const isEndOfRoute = deadLetterExchange !== undefined && !passesOn
+  if (!arrivals.hasFailure && !isEndOfRoute) return undefined
+
+  const facts = { messages_ready: numbers.messagesReady, received: arrivals.count, last_received_at: arrivals.lastAtMs }
+  return finding(record, 'dead_letters_growing', facts, arrivals.firstAtMs)
+}
+
 const CONSUMER_CHECKS: readonly Check[] = [
+  deadLettersGrowing,
   ({ record, numbers: { messagesReady }, trend, isRateLimited }) => {
     const limit = record.settings.deliveryRate
     if (limit === undefined || isRateLimited !== true) return undefined
