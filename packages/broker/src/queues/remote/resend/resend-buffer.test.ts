@@ -661,6 +661,18 @@ describe('an idle buffer among many (RESEND-6)', () => {
     expect(buffer.takesPublishes).toBe(false)
   })
 
+  test('takes no publishes for an unreplicated queue while its lane is broken, so that they wait elsewhere', () => {
+    const opened = open({ mirrors: [] })
+    suspendIdle(opened)
+    expect(opened.buffer.takesPublishes).toBe(true)
+
+    breakLane(opened)
+    expect(opened.buffer.takesPublishes).toBe(false)
+
+    reopenLane(opened)
+    expect(opened.buffer.takesPublishes).toBe(true)
+  })
+
   test('rejects a publish after its queue was deleted', () => {
     const { all, publish, take } = suspended()
     all.forget(7, false)

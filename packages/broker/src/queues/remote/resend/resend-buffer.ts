@@ -132,7 +132,7 @@ export class ResendBuffer implements GateWaiter {
   }
   /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
-    return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
+    return this.#hasTarget || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
   }
   /** RESEND-5. Whether a publish is confirmed without being sent. */
   get discardsPublishes(): boolean {
@@ -340,6 +340,12 @@ export class ResendBuffer implements GateWaiter {
     if (this.#waitingActions.length > 0) this.#runWaitingActions()
     if (!this.#mustWait) this.gate.open()
     else if (this.gate.isShut) this.#awaitCapacity()
+  }
+
+  /** RESEND-6. A suspended buffer has missed the break of its lane. */
+  get #hasTarget(): boolean {
+    if (this.#isSuspended && this.#target?.kind === 'peer') return this.#resendBuffers.peer(this.leader) !== undefined
+    return this.#target !== undefined
   }
 
   /** RESEND-7. The answers to other buffers of the vhost may open this buffer's gate. */
