@@ -50,7 +50,7 @@ export {
   type RefusedQueue,
 } from './refusals/refusal-recorder.ts'
 export { type KeptMessage, REFUSED_ID_BYTES_MAX, type RefusedMessages } from './refusals/refused-messages.ts'
-export { errorMessage, type Failure, fail, ok, type Result } from './result.ts'
+export { errorCode, errorMessage, type Failure, fail, ok, type Result } from './result.ts'
 export { ASYNC_SLICE_US, AsyncSlices, ITEM_US, itemsPerSlice } from './scheduling/async-slices.ts'
 export { FairQueue } from './scheduling/fair-queue.ts'
 export { Scheduler } from './scheduling/scheduler.ts'

@@ -1,5 +1,6 @@
 /** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
@@ -66,6 +67,8 @@ const ANY_JSON = jsonPayload<Json>(() => true)
 /** The request type of ctl queries between members. Each action replaces the timeout with its own. */
 const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
+/** A destroyed socket closes in the next turn, but its remaining input may wait behind an alarm. */
+const DROP_MS = 5_000
 const PRIMARY_UNREACHABLE: Unavailable = { kind: 'unavailable', text: 'the primary site is unreachable' }
 
 interface RunningAppOptions {
@@ -121,7 +124,7 @@ export class RunningApp implements AppControl {
     answerPeers(application.metadata, CTL_REQUEST, (query, answer) => {
       // Answering the query and encoding a very large answer may both throw.
       const respond = async () => answer(ok(await answerPeer(query)))
-      respond().catch((error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))))
+      respond().catch((error: unknown) => answer(fail(Error.isError(error) ? error.message : String(error))))
     })
   }
 
@@ -173,6 +176,16 @@ export class RunningApp implements AppControl {
     clientListeners.close('stopped')
     shovels.stop()
     return new Promise((resolve) => broker.stopClients(resolve))
+  }
+
+  /** Closes every client connection without a closing handshake. Resolves when the node has released them. */
+  async dropConnections(): Promise<void> {
+    const { broker } = this.#application
+    const serials = new Set(broker.listConnections().map(({ serial }) => serial))
+    broker.destroyConnections('closedByOperator')
+    const deadlineMs = performance.now() + DROP_MS
+    while ([...broker.eachConnection(serials)].length > 0 && performance.now() < deadlineMs) await sleep(1)
+    await this.barrier() // The connections' exclusive queues are deleted by then.
   }
 
   stop(): Promise<void> {
@@ -439,6 +452,21 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => this.#application.broker.directory.get(record).consumers(resolve))
   }
 
+  /** False if every queue of the cluster has reported that it is empty. */
+  async mayHaveMessages(): Promise<boolean> {
+    const { directory } = this.#application.broker
+    for (const record of [...this.metadata.queues()]) {
+      if (record.leader === this.#self && directory.isIdle(record)) continue
+      const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) =>
+        directory.get(record).statistics(resolve),
+      )
+      if (!statistics.ok) return true
+      const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, messagesDeadLettered = 0 } = statistics.value
+      if (messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered > 0) return true
+    }
+    return false
+  }
+
   async deleteQueue(
     record: QueueRecord,
     options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
@@ -475,7 +503,7 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
     await opening
     return ok(undefined)
   } catch (error) {
-    return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind: 'unavailable', text: Error.isError(error) ? error.message : String(error) })
   }
 }
 
