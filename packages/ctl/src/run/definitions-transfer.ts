@@ -124,7 +124,7 @@ async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): R
   const lines = files.flatMap(({ file, parts }) => [JSON.stringify(file), ...parts])
   const packed = `gzip:${gzipSync(Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))).toString('base64')}`
   if (packed.length > PACKED_BYTES_MAX) {
-    const text = `the definitions exceed ${PACKED_BYTES_MAX} bytes when compressed: split them, and import each part`
+    const text = `the definitions exceed ${(PACKED_BYTES_MAX / 4) * 3} bytes when compressed: split them, and import each part`
     return commandFailed(EXIT_BAD_DATA, `Error:\n${text}`)
   }
   const outcome = await run.executeControl({ ...options, request: { ...options.request, arguments: [packed] } })
