@@ -79,7 +79,7 @@ test.each([
   const partFailed = vi.spyOn(dispatch.mock.lastCall[3], 'partFailed')
   client.publish(1, 'q', Buffer.alloc(6_000), PERSISTENT)
   expect(await client.kinds()).toEqual(['basic.nack'])
-  expect(partFailed.mock.calls).toEqual([
+  expect(partFailed.mock.calls.map(([seqNo, failure]) => [seqNo, failure])).toEqual([
     [
       2,
       {

@@ -151,9 +151,9 @@ test('a search from outside the range of a table does not sort its pages', () =>
   expect(sorting).not.toHaveBeenCalled()
 })
 
-test('near agrees with a sorted list after any sets, takes and swaps', () => {
+test('near agrees with a sorted list after any sets, takes and swaps', async () => {
   const small = fc.integer({ min: 1, max: 1000 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(small, small, fc.boolean(), fc.boolean())), (all) => {
       let table = new PositionTable()
       const model: number[] = []

@@ -20,12 +20,12 @@ beforeAll(() => {
   const [lookup, promisedLookup] = [dns.lookup, dns.promises.lookup]
   vi.spyOn(dns, 'lookup').mockImplementation((host, options, done) => {
     if (host !== HOST) return lookup(host, options, done)
-    onLookup()
+    void onLookup()
     setImmediate(done, null, ADDRESSES)
   })
   vi.spyOn(dns.promises, 'lookup').mockImplementation(async (host, options) => {
     if (host !== HOST) return promisedLookup(host, options)
-    onLookup()
+    void onLookup()
     return ADDRESSES
   })
   syncBuiltinESMExports()
