@@ -66,3 +66,13 @@ test('the history of a deleted vhost can be listed, and counts the messages of a
     { kind: 'vhost', name: 'v', messages: 3, cause: 'vhost_deleted', user: 'guest' },
   ])
 })
+
+test('the messages of a stream count when its vhost is deleted', async () => {
+  const { broker, api } = await setUp()
+  await api('PUT', 'vhosts/v', {})
+  await api('PUT', 'permissions/v/guest', { configure: '.*', write: '.*', read: '.*' })
+  await fill(new URL('/v', broker.url).href, ['log'], { arguments: { 'x-queue-type': 'stream' } })
+  await api('DELETE', 'vhosts/v')
+  const newest = async () => (await (await api('GET', 'changes/v?name=log')).json()).changes[0]
+  await expect.poll(newest, PATIENT).toMatchObject({ action: 'delete', messages: 1 })
+})

@@ -34,7 +34,7 @@ export type NoteChange = (entry: ChangeEntry, isCount?: boolean) => void
 interface ChangeReporterOptions {
   readonly nodeName: string
   readonly metadata: Pick<MetadataAccess, 'current' | 'propose'>
-  readonly directory: Pick<QueueDirectory, 'messageCountOf' | 'localHandles'>
+  readonly directory: Pick<QueueDirectory, 'messageCountOf'>
   readonly clock: Clock
   readonly timers: Timers
   readonly log: Log
@@ -82,7 +82,7 @@ export class ChangeReporter {
         if (messages === 0) continue
         for (const entry of describeEvent(event, proposal, metadata.current)) this.#add({ ...entry, messages }, true)
       } else if (event.kind === 'vhostDeleted') {
-        this.#countVhost(event.vhost.name, describeEvent(event, proposal, metadata.current), proposal.origin)
+        this.#countVhost(event, describeEvent(event, proposal, metadata.current), proposal.origin)
       }
     }
   }
@@ -101,11 +101,16 @@ export class ChangeReporter {
   }
 
   /** Only some queues of a deleted vhost have entries. One more entry has the sum of this node's other queues. */
-  #countVhost(vhost: string, entries: readonly ChangeEntry[], { actor }: Initiator): void {
+  #countVhost(
+    { vhost: { name: vhost }, records }: Extract<MetadataEvent, { kind: 'vhostDeleted' }>,
+    entries: readonly ChangeEntry[],
+    { actor }: Initiator,
+  ): void {
     const byName = new Map(entries.filter(({ kind }) => kind === 'queue').map((entry) => [entry.name, entry]))
     const others = { queues: 0, messages: 0 }
-    for (const { record, messageCount: messages } of this.#options.directory.localHandles()) {
-      if (record.vhost !== vhost || messages === 0 || roleOf(record.name).isInternal) continue
+    for (const record of records) {
+      const messages = this.#options.directory.messageCountOf(record)
+      if (messages === 0 || roleOf(record.name).isInternal) continue
       const entry = byName.get(record.name)
       if (entry !== undefined) this.#add({ ...entry, messages }, true)
       else {
