@@ -70,6 +70,7 @@ export class LdapConnection implements Directory {
     this.#client = new Client({
       url,
       timeout: timeoutMs,
+      connectTimeout: timeoutMs, // The socket is already connected, but this also limits the handshake after StartTLS.
       strictDN: false,
       // ldapts declares all overloads of Node's functions, but calls them only as above.
       createConnection: take,
