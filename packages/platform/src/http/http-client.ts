@@ -145,7 +145,7 @@ export class HttpClient {
       const abort = (): void => finish(new Error('the request was aborted'))
       const cancel = connectToHost(
         { host: given.host ?? '', lookup: given.lookup, open: (route) => connect({ ...given, ...route }) as Socket },
-        { connected: (socket) => finish(null, socket), failed: finish },
+        { connected: (socket) => handOverAsNew(socket, () => finish(null, socket)), failed: finish },
       )
       this.#connecting.add(abort)
       deadline.addEventListener('abort', abort)
@@ -199,6 +199,19 @@ export class HttpClient {
     }
     return new HttpResponse(response, Buffer.concat(chunks))
   }
+}
+
+/**
+ * In the tick after a request gets a connected socket, Node.js fails it with "socket hang up" if the socket has unread
+ * input. That check is meant for idle pooled sockets, but on a new one it finds a fast server's TLS handshake. Waiting
+ * for the handshake would not help, because session tickets follow it. Node.js has no option for this, so the private
+ * method is hidden for that tick. A test fails if that stops working.
+ */
+function handOverAsNew(socket: Socket, handOver: () => void): void {
+  const handle: object = Reflect.get(socket, '_handle') ?? {}
+  Reflect.defineProperty(handle, 'hasPendingRead', { value: undefined, configurable: true })
+  handOver()
+  process.nextTick(() => Reflect.deleteProperty(handle, 'hasPendingRead'))
 }
 
 function redirectTarget(url: URL, location: string): URL {

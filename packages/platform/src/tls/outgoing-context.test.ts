@@ -103,3 +103,17 @@ test.runIf(process.platform === 'linux')('without cacertfile the CAs of the oper
   const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { env })
   expect(stdout).toBe('allow\n')
 })
+
+test('a request succeeds if the server answers the TLS handshake before the request has its socket', async () => {
+  // The client needs its own process, because the server must run while the client is blocked.
+  const script = `
+    const { subscribe } = await import('node:diagnostics_channel')
+    const block = () => console.log(Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500))
+    subscribe('net.client.socket', ({ socket }) => socket.once('connect', () => process.nextTick(block)))
+    const { HttpClient } = await import(${JSON.stringify(new URL('../http/http-client.ts', import.meta.url).href)})
+    const client = new HttpClient(${JSON.stringify(tlsOf(`cacertfile = ${authority.file('ca')}`))}, ${JSON.stringify(LIMITS)})
+    console.log((await client.request('${url}')).text)
+    client.close()`
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])
+  expect(stdout).toBe('timed-out\nallow\n')
+})
