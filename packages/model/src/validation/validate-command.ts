@@ -28,15 +28,15 @@ export function validateCommand(given: Command): Result<Command, InvalidCommand>
 }
 
 /**
- * Remembers the last result, because a client's command is validated twice in a row: to evaluate it, and to propose it.
+ * Remembers its results, because a client's command is validated twice in a row: to evaluate it, and to propose it.
  * Commands are immutable, so the same object has the same result (VALIDATE-2).
  */
 export class CommandValidator {
-  #last: { readonly given: Command; readonly result: Result<Command, InvalidCommand> } | undefined = undefined
+  /** Weak, because a large command and its result take megabytes that no memory account covers. */
+  readonly #results = new WeakMap<Command, Result<Command, InvalidCommand>>()
 
   validate(given: Command): Result<Command, InvalidCommand> {
-    if (this.#last?.given !== given) this.#last = { given, result: validateCommand(given) }
-    return this.#last.result
+    return this.#results.getOrInsertComputed(given, validateCommand)
   }
 }
 
