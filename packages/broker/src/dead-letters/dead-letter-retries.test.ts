@@ -58,6 +58,7 @@ class Source extends PublishingNode {
     const source = {
       record,
       scheduleFlush: () => this.scheduleFlush(),
+      countUnroutable: () => {},
       annotated: (_: number, stored: Content) => this.annotated(stored),
     }
     this.writer = new DeadLetterWriter(source, this.endings, this.notes, { ...this.dependencies, messageLog } as never)

@@ -59,6 +59,7 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
         return Promise.reject(new Error('ENOSPC: no space left on device'))
       },
     },
+    isWaitingForSpace: { get: () => real.isWaitingForSpace },
     subdirectory: { value: (name: string) => real.subdirectory(name) },
     listDirectories: { value: () => real.listDirectories() },
     readFile: { value: (name: string) => real.readFile(name) },

@@ -301,6 +301,7 @@ test('guest does not survive a failed first import, and unchanged definitions ar
   const file = join(directory, 'definitions.json')
   const settings = { load_definitions: file, 'definitions.skip_if_unchanged': true }
   const users = ['admin', 'former'].map((name) => ({ name, password: name, tags: ['administrator'] }))
+  const urlUser = { name: 'warren-embedded' } // Without guest, an embedded broker adds a user for its URL.
   const usersAfterStart = async (): Promise<unknown> => {
     const broker = await startBroker({ settings, directory: join(directory, 'data'), http: true })
     const { body } = await api(broker, 'GET', 'users?columns=name', undefined, 'admin:admin')
@@ -311,8 +312,8 @@ test('guest does not survive a failed first import, and unchanged definitions ar
   writeFileSync(file, '{"users": [],}')
   await expect(usersAfterStart()).rejects.toThrow('definitions.json')
   writeFileSync(file, JSON.stringify({ users }))
-  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }])
-  expect(await usersAfterStart()).toEqual([{ name: 'admin' }])
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }, urlUser])
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, urlUser])
   writeFileSync(file, JSON.stringify({ users, queues: [] }))
-  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }])
+  expect(await usersAfterStart()).toEqual([{ name: 'admin' }, { name: 'former' }, urlUser])
 })

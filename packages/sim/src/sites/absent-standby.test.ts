@@ -1,5 +1,6 @@
 /** A standby member that is away for a long time, while the definitions keep changing (LEARNER-4). */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ChangeHistory } from '../../../model/src/state/change-history.ts'
 import { Scenario } from '../../test-support/site-scenario.ts'
 import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
@@ -11,6 +12,10 @@ const CHANGES_PER_PERIOD = 600
 const BATCH = 50
 
 async function setUp() {
+  // The history of changes grows up to its own limit (CHANGES-2) with or without a standby, and the Raft log may grow
+  // to the size of the state. An empty history lets the test see any growth that the standby causes.
+  const add = vi.spyOn(ChangeHistory.prototype, 'add').mockImplementation(() => {})
+  onTestFinished(() => add.mockRestore())
   const { cluster, east, west } = await Scenario.form(3, 1, { settings: SETTINGS })
   const [standby] = west
   const [first] = east
