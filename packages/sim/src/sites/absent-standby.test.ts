@@ -1,5 +1,6 @@
 /** A standby member that is away for a long time, while the definitions keep changing (LEARNER-4). */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { ChangeHistory } from '../../../model/src/state/change-history.ts'
 import { Scenario } from '../../test-support/site-scenario.ts'
 import { DEFAULT_SETTINGS } from '../cluster/sim-cluster.ts'
 
@@ -11,6 +12,9 @@ const CHANGES_PER_PERIOD = 600
 const BATCH = 50
 
 async function setUp() {
+  // The history of changes grows up to limits of its own, and would hide any other growth of the state.
+  const add = vi.spyOn(ChangeHistory.prototype, 'add').mockReturnValue(undefined)
+  onTestFinished(() => add.mockRestore())
   const { cluster, east, west } = await Scenario.form(3, 1, { settings: SETTINGS })
   const [standby] = west
   const [first] = east
