@@ -61,6 +61,7 @@ import type { ClientTransport, Transport } from './transport/transport.ts'
 
 /** How long `stop` waits for clients to close their connections. */
 const STOP_WAIT_MS = 5_000
+const SHUTDOWN_TEXT = "broker forced connection closure with reason 'shutdown'"
 
 /** A wire protocol that a listener can serve. */
 export interface Protocol extends ProtocolNames {
@@ -402,11 +403,13 @@ export class Broker {
     return false
   }
 
-  /** Closes the matching connections, by default all, and returns their number. */
+  /** Closes the matching connections, by default all, and returns their number. Maintenance lets an orderly close finish. */
   closeConnections(reason: string, cause: Cause, matches?: (facts: ConnectionFacts) => boolean): number {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
       if (matches?.(connection.facts()) === false) continue
+      // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
+      if (cause === 'maintenance' && connection.hasOrderlyEnd && !connection.isBlocked) continue
       connection.sink.forceClose(reason, cause)
       closed += 1
     }
@@ -512,7 +515,11 @@ export class Broker {
   stopClients(done: () => void): void {
     this.#allClosed?.() // An earlier call must not wait indefinitely.
     this.#state = 'stopped'
-    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => {
+      const finishing = [...this.#connections.values()].filter(({ hasOrderlyEnd }) => hasOrderlyEnd)
+      for (const { sink } of finishing) sink.forceClose(SHUTDOWN_TEXT, this.stopCause)
+      this.destroyConnections()
+    })
     const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
     this.#allClosed = (): void => {
       this.#allClosed = undefined
@@ -520,7 +527,7 @@ export class Broker {
       giveUp.cancel()
       done()
     }
-    this.closeConnections("broker forced connection closure with reason 'shutdown'", this.stopCause)
+    this.closeConnections(SHUTDOWN_TEXT, this.stopCause)
     this.turn.run()
     this.#finishStopIfClosed()
   }

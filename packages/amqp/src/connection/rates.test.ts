@@ -167,6 +167,26 @@ test.each(['closes', 'vanishes'])('a publisher that %s loses nothing to the rate
   expect(method).toMatchObject({ messageCount: SLOW_BATCH })
 })
 
+test.each([
+  [3, 3],
+  [SLOW_BATCH, 6],
+])('a stop gives an orderly close a few seconds for its %i publishes (FINISH-1)', async (count, storedMin) => {
+  const cluster = await BrokerCluster.open()
+  const client = await cluster.open()
+  await client.channel()
+  await client.declareQueue(1, 'kept', { durable: true })
+  await limitRate(cluster)
+
+  for (let i = 0; i < count; i += 1) client.publish(1, 'kept', Buffer.from('m'), { properties: { deliveryMode: 2 } })
+  client.send(0, { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+  client.vanish()
+  await cluster.quiet()
+  await cluster.restart()
+
+  const { method } = await (await publisher(cluster)).call(1, queueDeclare('kept', { durable: true }))
+  expect(method.messageCount).toBeGreaterThanOrEqual(storedMin)
+})
+
 test('a lost publisher is removed at the close timeout if the rate lets nothing pass (FINISH-2)', async () => {
   const cluster = await BrokerCluster.open()
   const client = await publisher(cluster)

@@ -261,5 +261,7 @@ export class LoadProbe {
 
 function missingMessages({ name, owed, received }: Target): readonly string[] {
   if (received.size === owed.size) return []
-  return [`${name} lacks ${owed.size - received.size} of its ${owed.size} messages`]
+  return [
+    `${name} lacks ${owed.size - received.size} of its ${owed.size} messages, such as "${owed.difference(received).values().next().value}"`,
+  ]
 }
