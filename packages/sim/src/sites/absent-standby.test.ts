@@ -12,9 +12,8 @@ const CHANGES_PER_PERIOD = 600
 const BATCH = 50
 
 async function setUp() {
-  // The history of changes grows up to its own limit (CHANGES-2) with or without a standby, and the Raft log may grow
-  // to the size of the state. An empty history lets the test see any growth that the standby causes.
-  const add = vi.spyOn(ChangeHistory.prototype, 'add').mockImplementation(() => {})
+  // The history of changes grows up to limits of its own, and would hide any other growth of the state.
+  const add = vi.spyOn(ChangeHistory.prototype, 'add').mockReturnValue(undefined)
   onTestFinished(() => add.mockRestore())
   const { cluster, east, west } = await Scenario.form(3, 1, { settings: SETTINGS })
   const [standby] = west
