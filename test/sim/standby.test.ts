@@ -44,10 +44,11 @@ const DISASTERS = seedsWith(16, (plan) => {
   const [disaster] = plan.episodes
   return isOnly('disaster', plan) && plan.roles[0].length > 1 && disaster.link === 'failsInParts'
 })
-const LATE_DISASTERS = seedsWith(
-  12,
-  (plan) => isOnly('disaster', plan) && plan.episodes[0].link === 'carriesSwitchover',
-)
+/** Few of these disasters strike while the new site can complete the switchover. Further faults make that rarer. */
+const LATE_DISASTERS = seedsWith(12, (plan) => {
+  const [disaster] = plan.episodes
+  return isOnly('disaster', plan) && disaster.link === 'carriesSwitchover' && disaster.faults === 'none'
+})
 const STORIES = seedsWith(6, ({ hasWork, episodes }) => hasWork && episodes.length > 1)
 
 test.each(DRY_RUNS)('a switchover deletes only what its dry run has named: seed %i', async (seed) => {
