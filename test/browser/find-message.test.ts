@@ -50,10 +50,15 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .click()
     await page.getByRole('heading', { name: 'Dead-letter history' }).waitFor()
 
+    for (let count = 1; count < 10; count += 1) {
+      channel.sendToQueue('orders', Buffer.from('a further order'))
+      await channel.waitForConfirms()
+      channel.reject(await channel.get('orders'), false)
+    }
     await tour.open(['queues', '/', 'parked'])
-    await page.getByText(/dead-letter queue is growing: 1 message received/i).waitFor()
+    await page.getByText(/dead-letter queue is growing: 10 messages received/i).waitFor()
     await tour.open(['queues', '/', 'orders'])
-    await page.getByText('rejected: 1').waitFor()
+    await page.getByText('rejected: 10').waitFor()
 
     const parked = await channel.get('parked', { noAck: true })
     channel.sendToQueue('archive', parked.content, parked.properties)

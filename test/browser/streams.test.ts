@@ -48,6 +48,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await form.getByRole('button', { name: 'Rewind', exact: true }).click()
     await page.getByRole('button', { name: 'Rewind group' }).click()
     await until('the group is rewound', async () => (await lag()) === 1)
+    await form.waitFor({ state: 'detached' }) // Closing the form navigates, which would replace the next test's page.
   })
 
   test('messages are browsed from an offset, and truncated', async () => {
