@@ -61,7 +61,6 @@ import type { ClientTransport, Transport } from './transport/transport.ts'
 
 /** How long `stop` waits for clients to close their connections. */
 const STOP_WAIT_MS = 5_000
-const SHUTDOWN_TEXT = "broker forced connection closure with reason 'shutdown'"
 
 /** A wire protocol that a listener can serve. */
 export interface Protocol extends ProtocolNames {
@@ -403,18 +402,23 @@ export class Broker {
     return false
   }
 
-  /** Closes the matching connections, by default all, and returns their number. Maintenance lets an orderly close finish. */
+  /** Closes the matching connections, by default all, and returns their number. */
   closeConnections(reason: string, cause: Cause, matches?: (facts: ConnectionFacts) => boolean): number {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
       if (matches?.(connection.facts()) === false) continue
       // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
-      if (cause === 'maintenance' && connection.hasOrderlyEnd && !connection.isBlocked) continue
-      connection.sink.forceClose(reason, cause)
+      const mayFinish = cause === 'maintenance' && connection.hasOrderlyEnd && !connection.isBlocked
+      if (mayFinish) this.#timers.after(STOP_WAIT_MS, () => this.#closeIfOpen(connection, reason, cause))
+      else connection.sink.forceClose(reason, cause)
       closed += 1
     }
     if (matches === undefined) for (const extension of this.#extensions) extension.closingAllConnections()
     return closed
+  }
+
+  #closeIfOpen({ serial, sink }: OpenConnection, reason: string, cause: Cause): void {
+    if (this.#connections.has(serial)) sink.forceClose(reason, cause)
   }
 
   /** Called when this node is about to be declared down, which reassigns its clients' message groups immediately. */
@@ -515,11 +519,7 @@ export class Broker {
   stopClients(done: () => void): void {
     this.#allClosed?.() // An earlier call must not wait indefinitely.
     this.#state = 'stopped'
-    const waiting = this.#timers.after(STOP_WAIT_MS, () => {
-      const finishing = [...this.#connections.values()].filter(({ hasOrderlyEnd }) => hasOrderlyEnd)
-      for (const { sink } of finishing) sink.forceClose(SHUTDOWN_TEXT, this.stopCause)
-      this.destroyConnections()
-    })
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
     const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
     this.#allClosed = (): void => {
       this.#allClosed = undefined
@@ -527,7 +527,7 @@ export class Broker {
       giveUp.cancel()
       done()
     }
-    this.closeConnections(SHUTDOWN_TEXT, this.stopCause)
+    this.closeConnections("broker forced connection closure with reason 'shutdown'", this.stopCause)
     this.turn.run()
     this.#finishStopIfClosed()
   }

@@ -187,6 +187,22 @@ test.each([
   expect(method.messageCount).toBeGreaterThanOrEqual(storedMin)
 })
 
+test('a drain ends an orderly close that takes longer than a few seconds (FINISH-1)', async () => {
+  const cluster = await BrokerCluster.open()
+  const client = await publisher(cluster)
+  await limitRate(cluster)
+  for (let i = 0; i < SLOW_BATCH; i += 1) client.publish(1, 'q', Buffer.from('m'))
+  client.send(0, { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+  client.vanish()
+  await cluster.quiet()
+  const { broker } = cluster.node()
+
+  expect(broker.closeConnections('drained', 'maintenance')).toBe(1)
+  expect(broker.connectionCount).toBe(1)
+  await cluster.pass(6_000)
+  expect(broker.connectionCount).toBe(0)
+})
+
 test('a lost publisher is removed at the close timeout if the rate lets nothing pass (FINISH-2)', async () => {
   const cluster = await BrokerCluster.open()
   const client = await publisher(cluster)
