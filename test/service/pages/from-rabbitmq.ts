@@ -81,7 +81,7 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
 
     await expectSameService(old, three, await one.run('cat ca.pem'))
     assert.equal(await one.run('ctl list_parameters --silent'), '')
-    assert.equal(await two.run('find . -type f ! -name ".*"'), '', 'no secret is left behind')
+    assert.equal(await two.run('find * -type f'), '', 'no secret is left behind')
     await assert.rejects(one.run('curl -sf --cacert ca.pem https://node-2:15691/metrics'), 'the metrics need a login')
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
     assert.match(await one.run('systemctl list-timers warren-backup.timer'), /warren-backup\.service/)
