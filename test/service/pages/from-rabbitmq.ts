@@ -86,7 +86,7 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
     assert.match(await one.run('systemctl list-timers warren-backup.timer'), /warren-backup\.service/)
     assert.match(await one.run('warren --check'), /^Differs from RabbitMQ: the default of mqtt\.durable_queue_type/m)
-    await one.run('test -s /usr/share/doc/warren/manual/from-rabbitmq.md')
+    await one.run('test -s /usr/lib/warren/dist/manual/from-rabbitmq.md')
 
     assert.equal(await two.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
     await two.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
