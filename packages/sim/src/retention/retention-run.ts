@@ -47,7 +47,8 @@ export class RetentionRun {
 
   run(): Promise<Readonly<Record<string, number>>> {
     this.#cluster.choices.choose(VHOST, 'messageExpired')
-    if (this.#isLimited) this.#cluster.choices.choose(VHOST, 'unroutable')
+    // The limit is the node's, so it also applies to the probe that dead-letters in the vhost `expiry`.
+    if (this.#isLimited) for (const vhost of [VHOST, 'expiry']) this.#cluster.choices.choose(vhost, 'unroutable')
     return withServiceRules(this.#world, this.#cluster, () => this.#runWorkload())
   }
 
