@@ -85,7 +85,7 @@ export class RecoveringClient {
     this.#connection?.client.send(CHANNEL, method, { properties: { deliveryMode: 2 }, body: Buffer.from(body) })
   }
 
-  /** Begins an orderly close. `stop` then drops the socket. */
+  /** Begins an orderly close. The client closes the socket when the broker has answered. */
   close(): void {
     this.#isStopped = true
     if (this.isOpen)
@@ -141,6 +141,7 @@ export class RecoveringClient {
       this.#application.delivered?.(String(content?.body), () => client.send(CHANNEL, ack), method.consumerTag)
     } else if (method.kind === 'basic.ack' || method.kind === 'basic.nack') this.#application.confirmed?.(method)
     else if (method.kind === 'basic.return') this.#application.returned?.(String(content?.body))
+    else if (method.kind === 'connection.close-ok') client.destroy()
     else if (method.kind.endsWith('-ok')) this.#requests.shift()?.()
   }
 }

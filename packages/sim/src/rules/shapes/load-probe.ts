@@ -100,10 +100,7 @@ export class LoadProbe {
 
     if (restart === 'after') {
       const { node } = present(world.pick(senders))
-      const own = senders.filter((sender) => sender.node === node)
-      await cluster.until('the publishers of a node have closed', RECOVERY_MS_MAX, () =>
-        own.every((sender) => this.#closeWhenConfirmed(sender).length === 0),
-      )
+      await this.#closeAll(senders.filter((sender) => sender.node === node))
       mover.restart(node)
     }
     await mover.finish(nodes)
