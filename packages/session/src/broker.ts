@@ -407,18 +407,16 @@ export class Broker {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
       if (matches?.(connection.facts()) === false) continue
-      // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
-      const mayFinish = cause === 'maintenance' && connection.hasOrderlyEnd && !connection.isBlocked
-      if (mayFinish) this.#timers.after(STOP_WAIT_MS, () => this.#closeIfOpen(connection, reason, cause))
-      else connection.sink.forceClose(reason, cause)
+      const close = (): void => connection.sink.forceClose(reason, cause)
+      if (cause === 'maintenance' && connection.hasOrderlyEnd) {
+        // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
+        connection.finishDeadline ??= this.#timers.after(STOP_WAIT_MS, close)
+        if (!connection.passAlarm()) close()
+      } else close()
       closed += 1
     }
     if (matches === undefined) for (const extension of this.#extensions) extension.closingAllConnections()
     return closed
-  }
-
-  #closeIfOpen({ serial, sink }: OpenConnection, reason: string, cause: Cause): void {
-    if (this.#connections.has(serial)) sink.forceClose(reason, cause)
   }
 
   /** Called when this node is about to be declared down, which reassigns its clients' message groups immediately. */
@@ -544,6 +542,7 @@ export class Broker {
 
   #forget(connection: OpenConnection): void {
     if (!this.#connections.delete(connection.serial)) return
+    connection.finishDeadline?.cancel()
     const facts = connection.facts()
     this.counters.connectionClosed(facts)
     const vhost = connection.session?.vhost

@@ -12,6 +12,7 @@ import {
   type RefusedClient,
   type RefusedMessage,
   type RefusedQueue,
+  type Timer,
   type VhostName,
   WorkSource,
 } from '@warren/kernel'
@@ -82,6 +83,8 @@ export class OpenConnection implements SessionHost {
   session: OpenSession | undefined = undefined
   /** The remaining input ends with the protocol's close (FINISH-1). */
   hasOrderlyEnd = false
+  /** Limits the time for that input after a stop, a drain or a switchover. */
+  finishDeadline: Timer | undefined = undefined
   /** False once the transport has closed (FINISH-4). */
   countsTowardsLimits = true
   /** For authentication backends. MQTT sets it before it authenticates. */

@@ -207,6 +207,24 @@ test("a publisher's messages before an unparsed close outlast its socket and the
   expect(broker.memory.shares.input.bytes).toBe(0)
 })
 
+test.each(['memory', 'disk'] as const)(
+  'a stop stores the publishes before an orderly close that a %s alarm blocks, and no others (FINISH-1)',
+  async (alarm) => {
+    const { cluster, broker, client } = await open()
+    const stillOpen = await publisher(cluster)
+    await client.declareQueue(1, 'kept', { durable: true })
+    broker.setAlarm(alarm, true)
+    for (const each of [client, client, stillOpen]) each.publish(1, 'kept', 'm', { properties: { deliveryMode: 2 } })
+    client.send(0, { kind: 'connection.close', replyCode: 200, replyText: '', classId: 0, methodId: 0 })
+    client.vanish()
+    await cluster.quiet()
+    await cluster.restart()
+
+    const { method } = await (await publisher(cluster)).call(1, queueDeclare('kept', { durable: true }))
+    expect(method).toMatchObject({ messageCount: 2 })
+  },
+)
+
 test('a consumer that has closed finishes despite the alarm, with its acknowledgements (FINISH-3)', async () => {
   const { cluster, client, bodies } = await worker()
   client.publish(1, 'q', 'result')
