@@ -223,6 +223,7 @@ test('every protocol accepts the old password during a rotation, and the operato
   await second.mustCtl('clear_old_password', 'rota')
   await expect(connectAmqp(third.uri.replaceAll('guest', 'rota'))).rejects.toThrow('403')
   await expect(CLIENTS.mqtt(third, 'rota')).rejects.toThrow('refused')
+  await until('the refused connections have closed', async () => (await connections()).length <= 7)
   expect(await connections(), 'open connections stay open').toHaveLength(7)
 })
 
