@@ -7,7 +7,7 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import type { LogIndex, MessageRef, NodeId, QueueUid, Timers } from '@warren/kernel'
+import { type LogIndex, type MessageRef, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import type { LogPosition } from '@warren/recovery'
 import type { Account, StorageQuotas, StoredTotals } from '@warren/resources'
@@ -375,6 +375,11 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   isKnown(uid: QueueUid): boolean {
     return this.#metadata.current.queueByUid(uid) !== undefined
+  }
+
+  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): void {
+    const targets = uids.map((uid) => this.get(present(this.#metadata.current.queueByUid(uid))))
+    this.dispatcher.publish(targets, targets.length, message, tracker, 0)
   }
 
   /** The number of messages in this node's mirror of the queue. */

@@ -151,6 +151,34 @@ test('a publish that a stalled lane has delayed while its queue moved away and b
   expect([tracker.state, await cluster.texts(cluster.handle('a', uid), 2)]).toEqual(['na', ['later', '']])
 })
 
+test.each([
+  ['b', 'untracked'],
+  ['b', 'tracked'],
+  ['b a', 'untracked'],
+  ['b a', 'tracked'],
+])(
+  'a publish without a confirm that a stalled lane has delayed follows its queue to %s, %s (PEERSERVER-7)',
+  async (path, kind) => {
+    const { cluster, uid, publish, commit } = await open({}, [])
+    const stays = await cluster.declare('stays', 'a')
+    const tracker = kind === 'tracked' ? new TestTracker() : undefined
+    cluster.network.port('c').hold('a')
+    cluster.publish('c', [cluster.handle('c', uid), cluster.handle('c', stays)], 'early', { tracker, mayWait: true })
+    await publish('second', { mayWait: true }, 'c')
+    for (const node of path.split(' ')) {
+      await commit({ kind: 'moveQueue', uid, node })
+      await pass(cluster, 6) // The deadline of MIRROR-9.
+      expect(cluster.record('a', uid)).toMatchObject({ leader: node, mirrors: [] })
+    }
+    cluster.network.port('c').release('a')
+    await pass(cluster, 1)
+
+    expect(await cluster.texts(cluster.handle('b', uid), 3)).toEqual(['early', 'second', ''])
+    expect(await cluster.texts(cluster.handle('a', stays), 2)).toEqual(['early', ''])
+    expect(tracker?.state).toBe(kind === 'tracked' ? 'a' : undefined)
+  },
+)
+
 test('messages expire and overflow during a pause, although a consumer has credit', async () => {
   const { cluster, uid, publish, setPaused } = await open({ 'x-max-length': 2, 'x-message-ttl': 5000 }, [])
   const sink = new TestSink()

@@ -354,7 +354,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     else {
       const { peerTargets } = this.#options.publisher
       peerTargets.mayBeDelivered = receiver.isFromBeforeRestart
-      const outcome = this.#server?.publish(buffer, start, end)
+      const outcome = this.#server?.publish(buffer, start, end, true)
       peerTargets.mayBeDelivered = false
       if (outcome === 'parked') return false
       if (outcome === 'refused') receiver.refused()

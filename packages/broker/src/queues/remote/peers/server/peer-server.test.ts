@@ -93,6 +93,7 @@ function serve() {
   })
   const served = {
     hasProducer: () => false,
+    forward: (uids) => events.push(`forward to ${uids}`),
     claims: {
       answer: (_uid, epoch) => (epoch === 1 ? [] : undefined),
       sessionEnded: (_queue, node, indexes) => events.push(`${node} held ${indexes}`),
@@ -149,11 +150,11 @@ describe('publishes', () => {
     expect([take(), sent()]).toEqual([enqueued, answers])
   })
 
-  test('a publish without a sequence reaches the available queues, and is neither answered nor retained', () => {
+  test('a publish without a sequence reaches or follows its queues, and is neither answered nor retained', () => {
     const { publisher, receive, sent, take } = serve()
     receive(publish(0, Q, MOVED))
     publisher.report()
-    expect([take(), sent(), publisher.lastMessage.source.length]).toEqual([['m'], [], 0])
+    expect([take(), sent(), publisher.lastMessage.source.length]).toEqual([['m', `forward to ${MOVED}`], [], 0])
   })
 
   test('a publish is nacked once, however many of its parts fail', () => {

@@ -3,7 +3,8 @@
  * other end. Each session gets a new server.
  *
  * PEERSERVER-1 A publish is confirmed when it is safe (`LocalPublisher`). A publish to a deleted queue is confirmed
- * too, as in RabbitMQ, except under EXPIRY-3. A publish to a queue that has another leader fails.
+ * too, as in RabbitMQ, except under EXPIRY-3. A publish to a queue that has another leader fails, except as in
+ * PEERSERVER-7.
  * PEERSERVER-2 A delivered message is held in the peer's name until the peer settles it, and other settlements are
  * ignored. So a late or repeated settlement cannot affect a message that another consumer holds.
  * PEERSERVER-3 When the session ends, its consumers are suspended and its messages are requeued once, unless the peer
@@ -16,6 +17,8 @@
  * PEERSERVER-6 These publishes name no epoch. A mirrored queue that has had another leader refuses them, because a
  * delayed one would be enqueued after later ones. A node that knows of the mirrors names the epoch (`ResendBuffer`).
  * A queue without mirrors nacks them once the same node has published to it with an epoch, because those came later.
+ * PEERSERVER-7 A publisher without confirms would not notice those refusals. Its publish is delayed only if its node was
+ * stalled or unreachable during a move. It is enqueued, or forwarded to the queue's leader: late rather than lost.
  *
  * Races:
  * - Cancel and deliveries: deliveries written before the reply reach the peer, which returns them.
@@ -40,7 +43,7 @@ import {
 import { decodeInitiator } from '@warren/model'
 import { SettleRanges } from '@warren/queue'
 import type { FlowGate, GateWaiter } from '@warren/resources'
-import { type ConfirmParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
+import { type ConfirmParts, failPart, type PartFailure, SinglePublish } from '../../../../confirm-parts.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../../queue-operations.ts'
 import type { CommitQueue } from '../../../leader/commit-queue.ts'
 import type { LocalConsumer } from '../../../leader/consumer-registry.ts'
@@ -110,6 +113,8 @@ export interface ServedQueues {
   localHandle(uid: QueueUid): LocalHandle | undefined
   isKnown(uid: QueueUid): boolean
   isSealed(uid: QueueUid): boolean
+  /** Publishes the message to these known queues, as a publish of this node. */
+  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): void
   /** Whether the running incarnation of the node has published to the queue through a `ResendBuffer`. */
   hasProducer(queue: LocalQueue, node: NodeId): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
@@ -239,10 +244,12 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#unacked.clear()
   }
 
-  /** Hot. */
-  publish(buffer: Buffer, start: number, end: number): 'accepted' | 'refused' | 'parked' {
+  /** Hot. A numbered publish has no confirm, although its node may want an answer (REPLAY-4). */
+  publish(buffer: Buffer, start: number, end: number, isNumbered = false): 'accepted' | 'refused' | 'parked' {
     const sequence = readU64(buffer, start) // `isWellFormed` has checked the length.
     const isAnswered = sequence > 0
+    const mayBeLate = isNumbered || !isAnswered // PEERSERVER-7
+    let moved: QueueUid[] | undefined
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
     const message = this.#message
     message.read(buffer, record, end)
@@ -252,22 +259,35 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       const handle = this.#served.localHandle(uid)
       const queue = handle?.dormant?.isReplicated === true ? handle.awakeForPeer() : handle?.queue
       if (queue !== undefined) {
-        const isInOrder = queue.takesUnfenced && !(isAnswered && this.#served.hasProducer(queue, this.#lane.peer))
         // A delayed publish without an epoch would be enqueued after later ones.
-        if (isInOrder) targets.add(queue, queue.admit(message, isAnswered))
+        const isAccepted = mayBeLate || (queue.takesUnfenced && !this.#served.hasProducer(queue, this.#lane.peer))
+        if (isAccepted) targets.add(queue, queue.admit(message, isAnswered))
         else targets.addRefusal({ cause: 'leaderChanged', queue: queue.record })
       } else if (handle !== undefined) handle.admitTo(targets, message, isAnswered)
       else if (this.#served.isNotAppliedYet(uid)) return 'parked'
       else if (this.#served.isSealed(uid)) targets.addRefusal({ cause: 'queueDeleted' })
-      else if (this.#served.isKnown(uid)) targets.addRefusal({ cause: 'leaderChanged' })
+      else if (!this.#served.isKnown(uid)) continue
+      else if (mayBeLate) {
+        moved ??= []
+        moved.push(uid)
+      } else targets.addRefusal({ cause: 'leaderChanged' })
     }
     const { failure } = targets
     const parts = this.#publisher.publishTo(targets, message)
     if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure, message)
-    else if (isAnswered) this.#parts.await(this, sequence, parts)
+    else if (isAnswered) this.#parts.await(this, sequence, parts, moved === undefined ? 0 : 1)
+    if (moved !== undefined) this.#forward(moved, message, failure === undefined ? sequence : 0)
     message.dropSource()
     this.considerFlow()
     return failure === undefined ? 'accepted' : 'refused'
+  }
+
+  /** PEERSERVER-7. Unless `sequence` is 0, the outcome is one part of the publish. */
+  #forward(uids: readonly QueueUid[], message: MessageRef, sequence: number): void {
+    const settle = (_isSafe: boolean, failure?: PartFailure): void =>
+      failure === undefined ? this.partDone(sequence) : this.partFailed(sequence, failure)
+    message.mayWait = sequence === 0
+    this.#served.forward(uids, message, sequence === 0 ? undefined : new SinglePublish(settle))
   }
 
   /** REPLAY-4. Answers a publish that an earlier session has handled, without enqueuing it again. */

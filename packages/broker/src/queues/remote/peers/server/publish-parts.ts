@@ -9,9 +9,9 @@ export class PublishParts {
   /** The outstanding parts by sequence, negative once a part has failed. A publish with one part has no entry. */
   readonly #left = new NumberMap()
 
-  /** Has each part reported to `tracker` once it is safe. */
-  await(tracker: ConfirmParts, sequence: number, parts: LocalParts): void {
-    const { count } = parts
+  /** Has each part reported to `tracker` once it is safe. The caller reports `otherCount` further parts. */
+  await(tracker: ConfirmParts, sequence: number, parts: LocalParts, otherCount = 0): void {
+    const count = parts.count + otherCount
     if (count > 1) this.#left.set(sequence, count)
     if (count === 0) tracker.partDone(sequence)
     else parts.reportTo(tracker, sequence)
