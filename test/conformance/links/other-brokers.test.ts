@@ -101,11 +101,16 @@ function publish(...bodies: readonly string[]): Promise<void> {
   })
 }
 
-/** Sends one message as soon as a link has credit, and returns that link. */
-async function deliver(other, message: object): Promise<rhea.Sender> {
+/** The shovel's first link may be a probe, which gets no credit. */
+async function senderWithCredit(other): Promise<rhea.Sender> {
   const withCredit = () => [...other.senders].find((sender) => sender.sendable())
   await until('the shovel has given credit', () => withCredit() !== undefined)
-  const sender = withCredit()
+  return withCredit()
+}
+
+/** Sends one message as soon as a link has credit, and returns that link. */
+async function deliver(other, message: object): Promise<rhea.Sender> {
+  const sender = await senderWithCredit(other)
   sender.send(message)
   await once(sender, 'accepted')
   return sender
@@ -171,8 +176,7 @@ test('a drain gets the waiting messages, and then the rest of its credit back', 
 test('an echo gets the state of the session or the link', async () => {
   const other = await startOther({ credit_window: 7 })
   await startShovel({ ...from(other.uri), ...to(other.uri), 'src-prefetch-count': 20 })
-  const [sender] = other.senders
-  await until('the shovel has given credit', () => sender.sendable())
+  const sender = await senderWithCredit(other)
   const echo = async (link, fields) => {
     other.flows.length = 0
     sendFlow(link, { ...fields, echo: true })
