@@ -179,6 +179,24 @@ test.each([
   },
 )
 
+test.each(['a', 'c'])('a new queue that moves before its first session confirms a publish of node %s', async (node) => {
+  const cluster = await QueueCluster.open('a', 'b', 'c')
+  const tracker = new TestTracker()
+  for (const mirror of ['b', 'c']) cluster.network.port('a').hold(mirror)
+  const uid = await cluster.declare('q', 'a', { arguments: QUORUM })
+  cluster.publish(node, [cluster.handle(node, uid)], 'first', { tracker })
+  await cluster.quiet()
+  cluster.shared.commit({ kind: 'moveQueue', uid, node: 'b' })
+  await pass(cluster, 0.1)
+  expect(cluster.record('b', uid).leader).toBe('b')
+  for (const mirror of ['b', 'c']) cluster.network.port('a').release(mirror)
+  await pass(cluster, 1)
+
+  expect(tracker.state).toBe('a')
+  // Only the former leader itself knows that it has not delivered the message.
+  expect(await cluster.texts(cluster.handle('b', uid), 2)).toEqual([node === 'a' ? 'first' : 'first*', ''])
+})
+
 test('messages expire and overflow during a pause, although a consumer has credit', async () => {
   const { cluster, uid, publish, setPaused } = await open({ 'x-max-length': 2, 'x-message-ttl': 5000 }, [])
   const sink = new TestSink()

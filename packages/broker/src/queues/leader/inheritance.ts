@@ -5,9 +5,16 @@
 
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
-import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
-import type { QueueMachine } from '@warren/queue'
-import { ExemptMessages, MESSAGE_REDELIVERED, MESSAGE_TIMED, NORMAL_PRIORITY_MAX, priorityLevel } from '@warren/queue'
+import { isJustPromoted, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import {
+  ExemptMessages,
+  MESSAGE_REDELIVERED,
+  MESSAGE_TIMED,
+  NORMAL_PRIORITY_MAX,
+  ProducerTable,
+  priorityLevel,
+  type QueueMachine,
+} from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
 import type { LocalRequest } from '../../queue-operations.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
@@ -23,6 +30,8 @@ import { ofThisOrder } from './pump/delivery-notes.ts'
 import { loadedPerSlice, priorityIn } from './pump/machine-settings.ts'
 import { erasOf, hasLedSince } from './queue-history.ts'
 import { hasReturns, type RecallingQueue, ReturnsRecall } from './takeover/returns-recall.ts'
+
+const FIRST_EPOCH = 1
 
 interface InheritingQueue {
   readonly record: QueueRecord
@@ -106,6 +115,23 @@ export class Inheritance {
     const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     if (news !== undefined) this.#queue.note(NOTES.ttl, news)
   }
+}
+
+/** Whether a replicated queue has just passed from a former leader to one of its mirrors. */
+export function isHandedOver(record: QueueRecord): boolean {
+  return record.mirrors.length > 0 && record.parted.length > 0 && isJustPromoted(record)
+}
+
+/**
+ * The producer table of a queue that opens without a replica's. The mirrors of a new queue are in sync from its
+ * declaration, so one can be promoted before its first session. It has inherited nothing, so every publish that was
+ * sent to an earlier leader is new (SEQUENCE-2), and none needs a nack.
+ */
+export function firstProducers(record: QueueRecord, isBlank: boolean): ProducerTable {
+  if (!isBlank || !isHandedOver(record)) return new ProducerTable(record.epoch)
+  const producers = new ProducerTable(FIRST_EPOCH)
+  producers.promote(FIRST_EPOCH, 0)
+  return producers
 }
 
 /**

@@ -68,7 +68,7 @@ import type { CheckDependencies } from './expiry/deletion-check.ts'
 import { LosslessExpiry } from './expiry/lossless-expiry.ts'
 import type { HandleOf } from './handle-of.ts'
 import { type IndexReservations, indexAfterTakeover } from './indexes/index-reservations.ts'
-import { Inheritance, notePriority } from './inheritance.ts'
+import { firstProducers, Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
 import { prepareHandOver } from './pump/hand-over.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
@@ -179,7 +179,8 @@ export class LocalQueue {
     this.admission = new Admission<LocalQueue>(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
-    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, new ProducerTable(record.epoch))
+    const isBlank = (recovered ?? dormant) === undefined
+    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, firstProducers(record, isBlank))
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     if (dormant !== undefined) this.notes.recover(dormant.notes())
     const { producers, formerMembers } = dormant?.replication ?? {}
