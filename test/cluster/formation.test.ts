@@ -49,7 +49,7 @@ test('a node waits for the first of the list, answers meanwhile, stops when told
   if (first === undefined || second === undefined) throw new Error('two nodes')
   second.start()
   await until('it says what it waits for', () => logOf(second).includes('cluster formation is waiting'))
-  expect(logOf(second)).toContain('rabbit1@localhost, the first configured peer, to form the cluster')
+  await expect.poll(() => logOf(second)).toContain('rabbit1@localhost, the first configured peer, to form the cluster')
   expect((await second.control('is_booting', []))?.value).toBeDefined()
   expect(await second.stop()).toBe(0)
   second.start()

@@ -143,9 +143,9 @@ test.runIf(isMounted)(
     rmSync(others)
     broker.start()
     await broker.ready()
-    expect(readFileSync(broker.logFile, 'utf8')).toMatch(
-      /the disk is full \(ENOSPC\): declarations are refused.*directory=/,
-    )
+    await expect
+      .poll(() => readFileSync(broker.logFile, 'utf8'))
+      .toMatch(/the disk is full \(ENOSPC\): declarations are refused.*directory=/)
     const again = await open(broker.uri)
     const channel = await again.createChannel()
     expect((await channel.checkQueue('drained')).messageCount).toBe(0)

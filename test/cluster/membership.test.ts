@@ -102,9 +102,11 @@ test('a node that was forgotten while it was frozen stops its application, and i
   await third.stop()
   third.start()
   expect(await third.exited()).toBe(69)
-  expect(readFileSync(third.logFile, 'utf8')).toMatch(
-    /BOOT FAILED \{error,\{inconsistent_cluster,"Node rabbit3@localhost thinks it's clustered with node (rabbit[12]@localhost), but \1 disagrees"\}\}/,
-  )
+  await expect
+    .poll(() => readFileSync(third.logFile, 'utf8'))
+    .toMatch(
+      /BOOT FAILED \{error,\{inconsistent_cluster,"Node rabbit3@localhost thinks it's clustered with node (rabbit[12]@localhost), but \1 disagrees"\}\}/,
+    )
 })
 
 test('a node that was reset by force replaces its former member when it joins again', async () => {

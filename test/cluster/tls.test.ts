@@ -100,7 +100,9 @@ test('a plain node cannot join, and both sides say why', async () => {
   const joined = await plain.ctl('join_cluster', `${node(1).name}:${node(1).options.clusterPort}`)
   expect(joined.exitCode).not.toBe(0)
   expect(joined.stderr).toContain('the node requires a certificate, and this side has none')
-  expect(readFileSync(node(1).logFile, 'utf8')).toContain('the other side does not use TLS, and this node requires it')
+  await expect
+    .poll(() => readFileSync(node(1).logFile, 'utf8'))
+    .toContain('the other side does not use TLS, and this node requires it')
 })
 
 test('a node whose certificate files do not fit says which and why, and ends with 78', async () => {

@@ -84,5 +84,5 @@ test('a node that was frozen keeps its transient queues and its clients, and ans
   expect(await answer).toMatchObject({ messageCount: 0 })
   expect(await channel.checkQueue('kept')).toMatchObject({ messageCount: 1 })
   await connection.close()
-  expect(readFileSync(two.logFile, 'utf8')).toContain('node was stalled')
+  await expect.poll(() => readFileSync(two.logFile, 'utf8')).toContain('node was stalled')
 })

@@ -81,7 +81,9 @@ describe.runIf(hasSlapd)('slapd', () => {
       await connection.close()
     }
     await expect(connect(uri('carol:carolpass'))).rejects.toThrow('ConnectionClose')
-    expect(readFileSync(cluster.node(1).logFile, 'utf8')).toContain("access to vhost '/' refused for user 'carol'")
+    await expect
+      .poll(() => readFileSync(cluster.node(1).logFile, 'utf8'))
+      .toContain("access to vhost '/' refused for user 'carol'")
   })
 
   test('a wrong password, an empty one and a name that is more than one let nobody in', async () => {
@@ -89,7 +91,9 @@ describe.runIf(hasSlapd)('slapd', () => {
       await expect(connect(uri(login))).rejects.toThrow('ACCESS_REFUSED')
     }
     await (await connect(uri('guest:guest'))).close()
-    expect(readFileSync(cluster.node(1).logFile, 'utf8')).toContain("user 'ann' - denied by the LDAP server")
+    await expect
+      .poll(() => readFileSync(cluster.node(1).logFile, 'utf8'))
+      .toContain("user 'ann' - denied by the LDAP server")
   })
 
   test('the directory may say who it is, and the cluster what it may do', async () => {

@@ -213,7 +213,7 @@ test.each<[string, Partial<TestIdentityProvider>, string]>([
   const answer = await signIn()
   expect(answer.headers.get('location')).toBe(`../../?sign-in=${problem}#/queues`)
   expect(answer.headers.get('set-cookie')).toBeNull()
-  expect(readFileSync(cluster.node(1).logFile, 'utf8')).toContain('single sign-on failed')
+  await expect.poll(() => readFileSync(cluster.node(1).logFile, 'utf8')).toContain('single sign-on failed')
 })
 
 test.runIf(chromiumPath() !== undefined)('in a browser: one click in, and out again on both sides', async () => {
