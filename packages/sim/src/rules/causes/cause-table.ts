@@ -177,6 +177,14 @@ export const CAUSE_TABLE = {
     afterMs: 0,
     paragraph: ['publisher-confirms.md#publishes-without-confirms', 'a crash loses those in memory'],
   },
+  stopWithoutSpace: {
+    causes: ['diskFull', 'lost'],
+    outcomes: ['drop', 'loss'],
+    faults: ['stopOnFullDisk'],
+    on: ['node'],
+    afterMs: 0,
+    paragraph: ['guarantees.md#what-holds-for-a-client', 'stops without disk space for it'],
+  },
 } as const satisfies Record<string, CauseRow>
 
 export type RowName = keyof typeof CAUSE_TABLE
