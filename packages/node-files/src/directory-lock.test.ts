@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { hostname, tmpdir } from 'node:os'
@@ -110,4 +111,39 @@ test('of many that find a stale lock at once, one gets it', async () => {
   await writeFile(join(path, 'node.pid'), JSON.stringify(stale))
   const results = await Promise.all(Array.from({ length: 20 }, (_, i) => lockDirectory(path, `n${i}@hare`)))
   expect(results.filter((result) => result.ok).length).toBe(1)
+})
+
+describe('a start that was killed while it claimed the lock', () => {
+  const DEAD = { pid: process.pid, host: hostname(), name: 'old@hare', started: 'an-earlier-boot/17', token: 'x' }
+  const leaveClaim = (holder) => writeFile(join(path, `node.pid.${randomUUID()}`), JSON.stringify(holder))
+
+  describe.each([
+    ['an empty lock file', { 'node.pid': '' }],
+    ['the second lock', { 'node.pid': JSON.stringify(DEAD), 'node.pid.breaking': '' }],
+    ['both', { 'node.pid': '', 'node.pid.breaking': '' }],
+  ])('and has left %s', { timeout: 30_000 }, (_, left) => {
+    beforeEach(async () => {
+      for (const [name, text] of Object.entries(left)) await writeFile(join(path, name), text)
+      await leaveClaim(DEAD)
+    })
+
+    test('does not prevent the next start', async () => {
+      expect((await lockDirectory(path, 'new@hare')).ok).toBe(true)
+      expect(await files()).toEqual(['node.pid'])
+    })
+
+    test('is not cleaned up while another claimant may be alive', async () => {
+      await leaveClaim({ pid: process.pid, host: 'elsewhere', name: 'a@elsewhere', token: 'y' })
+      const before = await files()
+      expect((await lockDirectory(path, 'new@hare')).ok).toBe(false)
+      expect(await files()).toEqual(before)
+    })
+
+    test('lets at most one of many starts succeed', async () => {
+      const start = (at) => lockDirectory(path, `n${at}@hare`)
+      const results = await Promise.all([0, 1, 2, 3, 4].map(start))
+      results.push(await start(5))
+      expect(results.filter((result) => result.ok).length).toBe(1)
+    })
+  })
 })

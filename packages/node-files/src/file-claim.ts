@@ -2,8 +2,12 @@
  * A file that one process at a time can hold. It is claimed by hard-linking a complete file to its name, which is
  * atomic, and can be claimed again once its holder has exited. Without hard links, it is created exclusively as an
  * empty file, which the complete file then replaces.
+ *
+ * The empty file and the second lock name no process. But every claimant writes its own file first, and keeps it for
+ * as long as it can hold either. So they are abandoned if all other claimants' files name processes that have exited.
  */
-import { link, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { link, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { errorCode } from '@warren/kernel'
 
@@ -13,6 +17,7 @@ const ATTEMPTS_MAX = 100
 /** For this many attempts, an empty file counts as a claim that another process is about to complete. */
 const EMPTY_ATTEMPTS_MAX = 50
 const ATTEMPT_PAUSE_MS = 10
+const TOKEN = /^[0-9a-f-]{36}$/
 /** The errors of `link` on file systems without hard links, such as SMB shares, exFAT and many FUSE drivers. */
 const NO_HARD_LINKS: ReadonlySet<unknown> = new Set([
   'EPERM',
@@ -33,7 +38,7 @@ type FileClaim =
 
 interface FileClaimant {
   readonly path: string
-  /** Unique to this claim. */
+  /** A UUID that is unique to this claim. */
   readonly token: string
   readonly text: string
   /** Whether the process that wrote `text` still holds the claim. */
@@ -46,6 +51,7 @@ export async function claimFile({ path, token, text, isHeld }: FileClaimant): Pr
     // Without the flush, a power loss could leave an empty file that names no holder and is never removed.
     await writeFile(ownFile, text, { mode: 0o600, flush: true })
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt += 1) {
+      if (attempt === EMPTY_ATTEMPTS_MAX) await removeAbandoned(path, ownFile, isHeld)
       if (await install(ownFile, path)) return { kind: 'claimed' }
       const other = await textOf(path)
       // Without a file, its holder has just released it, or a network file system has cached its absence.
@@ -98,6 +104,38 @@ async function createEmpty(path: string): Promise<boolean> {
     if (errorCode(error) === 'EEXIST') return false
     throw error
   }
+}
+
+/**
+ * Removes the empty file and the second lock that a killed claimant has left. Of two processes that do so at once, at
+ * least one finds the other's file, and removes nothing.
+ */
+async function removeAbandoned(path: string, ownFile: string, isHeld: FileClaimant['isHeld']): Promise<void> {
+  // These are read first: a file that appears after the listing may belong to a claimant that the listing lacks.
+  const isEmpty = (await textOf(path)) === ''
+  const hasSecondLock = (await textOf(path + BREAKING_SUFFIX)) !== undefined
+  const others = (await claimantFiles(path)).filter((file) => basename(file) !== basename(ownFile))
+  const exited: string[] = []
+  for (const file of others) {
+    const text = await textOf(file)
+    if (text === '') continue // Its writer holds nothing yet.
+    if (text === undefined || (await isHeld(text))) return
+    exited.push(file)
+  }
+  if (exited.length === 0) return
+
+  if (hasSecondLock) await rm(path + BREAKING_SUFFIX, { force: true })
+  if (isEmpty && !(await removeStale(path, ''))) return
+  // Last, because a start that follows another kill needs these files too.
+  for (const file of exited) await rm(file, { force: true })
+}
+
+async function claimantFiles(path: string): Promise<readonly string[]> {
+  const [directory, prefix] = [dirname(path), `${basename(path)}.`]
+  const names = (await readdir(directory)).filter(
+    (name) => name.startsWith(prefix) && TOKEN.test(name.slice(prefix.length)),
+  )
+  return names.map((name) => join(directory, name))
 }
 
 /**
