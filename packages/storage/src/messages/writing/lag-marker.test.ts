@@ -90,3 +90,17 @@ test('closing waits for the change in progress, and no other follows', async () 
   marker.maintain(5)
   expect(await calls()).toEqual([])
 })
+
+test('the marker stays set while the directory waits for space, because it could not be set again', async () => {
+  const { disk, marker, calls } = setUp('log.current')
+  marker.mark(5)
+  await calls()
+  disk.isWaitingForSpace = true
+  marker.maintain(5)
+  expect(await calls()).toEqual([])
+  expect(marker.mark(6)).toBe(true)
+
+  disk.isWaitingForSpace = false
+  marker.maintain(6)
+  expect(await calls()).toEqual(['rename to log.current', 'sync directory'])
+})

@@ -40,6 +40,7 @@ export class LagMarker {
 
   /** Call periodically. Clears the marker once the log has caught up, and creates the file while there is space. */
   maintain(durableSequence: number): void {
+    if (this.#disk.isWaitingForSpace === true) return // A marker that is cleared now could not be set again.
     if (this.#name !== CURRENT && durableSequence >= this.#neededSequence) this.#changeTo(CURRENT)
   }
 

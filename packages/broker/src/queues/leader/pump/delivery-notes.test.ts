@@ -208,6 +208,7 @@ test('a log whose next segment waits for the sync of its directory is full, and 
   const other = await cluster.declare('other', a)
   await publish(cluster, other, 3)
   Object.assign(disk, { isWaitingForSpace: true, syncDirectory: () => new Promise(() => {}) })
+  await maintain(cluster) // The log has caught up, but the marker must stay.
   expect(messageLog.isDiskFull, 'no block waits yet').toBe(false)
   for (const text of ['y', 'z']) cluster.publish(a, [cluster.handle(a, uid)], text, { bytes: 2_000_000 })
   await cluster.quiet()
