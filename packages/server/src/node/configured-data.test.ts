@@ -49,3 +49,19 @@ test.each([
   expect(await start(later)).toEqual({ mayJoin: false, hashes: 0 })
   expect(await start({ users: [] })).toEqual({ mayJoin: false, hashes: 0 })
 })
+
+test.each(['running', 'stopped'])('a %s node may join only while the file has what it imported', async (state) => {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-configured-'))
+  const file = join(folder, 'definitions.json')
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(file, JSON.stringify(DEFINITIONS))
+  const { runtime } = await bootNode({ directory: join(folder, 'data'), settings: { load_definitions: file } })
+  if (state === 'stopped') await runtime.stopApp()
+
+  writeFileSync(file, JSON.stringify({ ...DEFINITIONS, queues: [] }))
+  expect(await runtime.hasOnlyConfiguredData(), 'the file has shrunk').toBe(false)
+  rmSync(file)
+  expect(await runtime.hasOnlyConfiguredData(), 'the file is gone').toBe(false)
+  writeFileSync(file, JSON.stringify(DEFINITIONS))
+  expect(await runtime.hasOnlyConfiguredData(), 'the file is restored').toBe(true)
+})

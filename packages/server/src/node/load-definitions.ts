@@ -134,16 +134,25 @@ async function readDefinitions(
   log: Log,
   contents = readFileOrFolder(path),
 ): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
-  const hash = createHash('sha256')
   const files: DefinitionsFile[] = []
   for (const [file, bytes] of await contents) {
-    hash.update(bytes)
     const document = parseDefinitions(bytes)
     if (document.ok) files.push({ name: file, document: document.value })
     else if (file === path || file.endsWith('.json')) throw new Error(`${file}: ${document.error}`)
     else log.warn('file in the definitions folder skipped', { file, reason: document.error })
   }
-  return { files, hash: JSON.stringify(hash.digest('hex')) }
+  return { files, hash: hashOf(await contents) }
+}
+
+/** The hash that `onRead` would receive now. */
+export async function readFileHash(path: string): Promise<string> {
+  return hashOf(await readFileOrFolder(path))
+}
+
+function hashOf(contents: FileContents): string {
+  const hash = createHash('sha256')
+  for (const bytes of contents.values()) hash.update(bytes)
+  return JSON.stringify(hash.digest('hex'))
 }
 
 /** Like the rest of a start, the import waits for a quorum. */

@@ -72,7 +72,7 @@ import type { RunningSettings } from '../operator/running-settings.ts'
 import { definitionsHash } from './definitions-hash.ts'
 import { awaitGroup } from './group/await-group.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
-import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
+import { applyConfiguredTopology, type PendingDefinitions, readFileHash } from './load-definitions.ts'
 import { readPorts } from './read-ports.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
@@ -147,11 +147,13 @@ export class NodeRuntime implements NodeControl {
       wasAccepted: () => guard.wasAccepted,
       exit: () => options.onEnd(EXIT_UNAVAILABLE),
     })
+    const { definitionsFile } = options.config
     this.#ownData = new OwnData({
       ...readPorts(options.log),
       disk: options.disk,
       identity: this.#identity,
-      hasDefinitionsFile: options.config.definitionsFile !== undefined,
+      hasDefinitionsFile: definitionsFile !== undefined,
+      readFileHash: definitionsFile === undefined ? undefined : () => readFileHash(definitionsFile),
       hasOnlyDefaults: (metadata) => metadata.queueCount === 0 && describeLocalData(metadata, this).length === 0,
       hashOf: definitionsHash,
     })
@@ -267,7 +269,7 @@ export class NodeRuntime implements NodeControl {
     return this.#runner.inTurn(async () => {
       const app = this.app()
       if (app === undefined) return this.#runner.state.kind === 'stopped' && this.#ownData.isEmpty()
-      return this.#ownData.isOnlyConfigured(app.metadata) && !(await app.mayHaveMessages())
+      return (await this.#ownData.isOnlyConfigured(app.metadata)) && !(await app.mayHaveMessages())
     })
   }
 

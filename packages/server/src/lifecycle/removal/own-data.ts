@@ -19,6 +19,8 @@ interface OwnDataDependencies extends ReadPorts {
   readonly disk: Disk
   /** Whether `load_definitions` is set. Without it, a reset would not restore the definitions of an earlier import. */
   readonly hasDefinitionsFile: boolean
+  /** Hashes the files of `load_definitions` as they are now. Omitted if they cannot change. */
+  readonly readFileHash?: (() => Promise<string>) | undefined
   /** Whether the metadata has only the default user and vhost, as they are configured. */
   readonly hasOnlyDefaults: (metadata: Metadata) => boolean
   readonly hashOf: (metadata: Metadata) => string
@@ -33,7 +35,8 @@ export class OwnData {
 
   /** Precedes the import of `load_definitions` on a node that may be reset automatically. */
   async beginImport(metadata: Metadata): Promise<void> {
-    await this.#store(this.isOnlyConfigured(metadata) ? IMPORTING : undefined)
+    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#beginFirstImport()
+    else await this.#store(this.#isAsImported(metadata) ? IMPORTING : undefined)
   }
 
   /**
@@ -41,7 +44,7 @@ export class OwnData {
    * restart does not hash the definitions, which takes seconds for a million queues.
    */
   async beginStandaloneImport(metadata: Metadata): Promise<void> {
-    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#store(IMPORTING)
+    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#beginFirstImport()
   }
 
   /**
@@ -51,7 +54,8 @@ export class OwnData {
   async endImport(metadata: Metadata, fileHash: string | undefined): Promise<void> {
     const { identity, hashOf } = this.#dependencies
     const { configuredHash, configuredFileHash } = identity.now
-    if (fileHash !== undefined && configuredHash === IMPORTING)
+    const hasSameFiles = fileHash !== undefined && fileHash === (configuredFileHash ?? fileHash)
+    if (hasSameFiles && configuredHash === IMPORTING)
       await identity.keep({ ...identity.now, configuredHash: hashOf(metadata), configuredFileHash: fileHash })
     // Without the files that they came from, the node may have the only copy of the definitions.
     else if (fileHash === undefined || fileHash !== configuredFileHash) await this.#store(undefined)
@@ -73,7 +77,7 @@ export class OwnData {
     const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
     if (metadata === undefined) return false
     const isShared = sharedHashes.length > 0 && sharedHashes.includes(hashOf(metadata))
-    if (!isShared && !this.isOnlyConfigured(metadata)) return false
+    if (!isShared && !(await this.isOnlyConfigured(metadata))) return false
     try {
       if (metadata.queueCount === 0) return true
       for (const folder of await openGroupFolders(disk)) {
@@ -87,13 +91,41 @@ export class OwnData {
     }
   }
 
-  /** Whether the definitions are only the defaults, or those of `load_definitions`. */
-  isOnlyConfigured(metadata: Metadata): boolean {
+  /** Whether the definitions are only the defaults, or those that `load_definitions` would import again. */
+  async isOnlyConfigured(metadata: Metadata): Promise<boolean> {
+    const hasSameFiles = await this.#hasSameFiles() // First, because a client may change the metadata meanwhile.
+    return hasSameFiles ? this.#isAsImported(metadata) : this.#dependencies.hasOnlyDefaults(metadata)
+  }
+
+  /** The files may have changed since the last import, also while the node runs. */
+  async #hasSameFiles(): Promise<boolean> {
+    const { identity, readFileHash, log } = this.#dependencies
+    const { configuredHash, configuredFileHash } = identity.now
+    if (readFileHash === undefined || configuredHash === undefined || configuredFileHash === undefined) return true
+    try {
+      return (await readFileHash()) === configuredFileHash
+    } catch (error) {
+      log.warn('cannot read load_definitions: the imported definitions count as data of this node', {
+        reason: errorMessage(error),
+      })
+      return false
+    }
+  }
+
+  #isAsImported(metadata: Metadata): boolean {
     const { identity, hasDefinitionsFile, hasOnlyDefaults, hashOf } = this.#dependencies
-    const { configuredHash, contacts } = identity.now
+    const { configuredHash, configuredFileHash, contacts } = identity.now
     // Another member may have messages in the imported queues.
     if (!hasDefinitionsFile || configuredHash === undefined || contacts.length > 0) return hasOnlyDefaults(metadata)
-    return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
+    if (configuredHash === IMPORTING) return true
+    // An older version has not recorded which files it imported.
+    return configuredFileHash === undefined ? hasOnlyDefaults(metadata) : configuredHash === hashOf(metadata)
+  }
+
+  /** The node has no definitions from earlier files. */
+  async #beginFirstImport(): Promise<void> {
+    const { identity } = this.#dependencies
+    await identity.keep({ ...identity.now, configuredHash: IMPORTING, configuredFileHash: undefined })
   }
 
   async #store(configuredHash: string | undefined): Promise<void> {
