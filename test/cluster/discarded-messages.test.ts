@@ -2,7 +2,7 @@
 import { type ApiCluster, startApiCluster } from '@warren/testkit/http'
 import { freePort } from '@warren/testkit/nodes'
 import { type ChannelModel, type ConfirmChannel, connect } from 'amqplib'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 
 const TYPES = ['messages_discarded', 'dead_letters_growing']
 const to = (queue) => ({ 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': queue })
@@ -122,6 +122,52 @@ test('a dead-letter queue grows also by expiry, and under a policy that gives it
   await holds('all.dead', 10)
 
   expect(await findings('all.')).toEqual(['all.dead dead_letters_growing'])
+})
+
+test.each([1, 2])('the expired messages of a work queue on node %i make a dead-letter queue grow', async (node) => {
+  const [work, dead] = [`parked${node}.work`, `parked${node}.dead`]
+  await declare(dead)
+  const worker = await connect(cluster.node(node).uri)
+  onTestFinished(() => worker.close())
+  const consuming = await worker.createChannel()
+  await consuming.assertQueue(work, { arguments: { 'x-message-ttl': 1, ...to(dead) } })
+  await consuming.prefetch(1)
+  await consuming.consume(work, () => {})
+  await send(work, 12)
+  await expect.poll(async () => (await queue(dead)).messages_ready).toBeGreaterThanOrEqual(11)
+
+  expect((await cluster.ask(2, `/queues/%2F/${dead}/diagnosis`)).value[0].type).toBe('dead_letters_growing')
+  expect(await findings(`parked${node}.`)).toEqual([`${dead} dead_letters_growing`])
+  await channel.purgeQueue(dead)
+})
+
+test('the metric reports the expired messages of a work queue whose consumer has left', async () => {
+  await declare('left.dead')
+  const worker = await connect(cluster.node(2).uri)
+  const consuming = await worker.createChannel()
+  await consuming.assertQueue('left.work', { arguments: to('left.dead') })
+  await send('left.work', 1)
+  await new Promise((resolve) => consuming.consume('left.work', resolve, { noAck: true }))
+  await worker.close()
+  await expect.poll(async () => (await queue('left.work')).consumers, { timeout: 20_000 }).toBe(0)
+  await send('left.work', 10, { expiration: '1' })
+  await holds('left.dead', 10)
+
+  await expect
+    .poll(() => metrics('/detailed?family=finding_metrics'), { timeout: 20_000 })
+    .toMatch(/^(?=.*"dead_letters_growing").*"left\.dead"/m)
+})
+
+test.each([
+  ['a TTL', 'ttl', { 'x-message-ttl': 1 }, {}],
+  ['a TTL in each message', 'own', {}, { expiration: '1' }],
+])('a delay queue with %s raises no finding in a work queue with a backlog', async (_, name, table, options) => {
+  await declare(`backlog.${name}.work`)
+  await declare(`backlog.${name}.wait`, { ...table, ...to(`backlog.${name}.work`) })
+  await send(`backlog.${name}.wait`, 30, options)
+  await holds(`backlog.${name}.work`, 30)
+
+  expect(await findings('backlog.')).toEqual([])
 })
 
 test('a retry loop through a queue with a TTL raises no finding, in either queue', async () => {

@@ -130,7 +130,13 @@ export { StandbySyncRate } from './standby/sync-rate.ts'
 export { Histogram } from './statistics/histogram.ts'
 export type { DeadByType } from './statistics/node-counts.ts'
 export { type ActivityReport, noActivity } from './statistics/queue-activity.ts'
-export { type DeadLetterArrivals, type DeathCounts, type Discards, SERIES_PAUSE_MS } from './statistics/queue-deaths.ts'
+export {
+  type DeadLetterArrivals,
+  type DeathCounts,
+  type Discards,
+  type ExpiredArrivals,
+  SERIES_PAUSE_MS,
+} from './statistics/queue-deaths.ts'
 export { BURST_FACTOR, type QueueTrend, type RecentRates } from './statistics/queue-trends.ts'
 export type * from './stream-operations.ts'
 export { contentHeaders, expirationAt, routingPart, routingSource, takeContent } from './take-content.ts'

@@ -244,6 +244,10 @@ export class FakeApp implements AppControl {
     return []
   }
 
+  expiredArrivals(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }

@@ -361,6 +361,7 @@ export class OperatorCluster {
       peerLateness: none,
       vhostAlarms: none,
       discards: none,
+      expiredArrivals: none,
       streamDamage: none,
       futureStreams: none,
       unroutableLimit: () => 1_000_000_000,

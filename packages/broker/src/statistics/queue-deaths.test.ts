@@ -74,3 +74,27 @@ test('a delayed message is no arrival, and growth is measured from the lowest le
   for (const ready of [500, 0, 1]) receive(deaths, 'rejected', ready)
   expect(deaths.arrivalsOf(1)).toMatchObject({ count: 3, lowestReady: 0 })
 })
+
+function expireIn(deaths, queue, atMs) {
+  const source = contentOf({ 'x-last-death-reason': 'expired', 'x-last-death-queue': queue })
+  deaths.received(1, { source, contentStart: 0 }, 0, atMs)
+}
+
+test('a series of expired messages names their queues, until it has a failure or ends', () => {
+  const deaths = new QueueDeaths()
+  for (const [atMs, queue] of ['wait', 'work', 'work'].entries()) expireIn(deaths, queue, atMs)
+  expect(deaths.expiredArrivals(SERIES_PAUSE_MS + 3)).toEqual([])
+  const [series] = deaths.expiredArrivals(2)
+  expect(series).toMatchObject({ uid: 1, count: 3, sources: ['wait', 'work'] })
+
+  series.markAsFailure()
+  expect(deaths.arrivalsOf(1).hasFailure).toBe(true)
+  expect(deaths.expiredArrivals(2)).toEqual([])
+})
+
+test('a series keeps the names of its latest sixteen sources', () => {
+  const deaths = new QueueDeaths()
+  const names = Array.from({ length: 100 }, (_, at) => `q${at}`)
+  for (const [atMs, queue] of names.entries()) expireIn(deaths, queue, atMs)
+  expect(deaths.expiredArrivals(100)[0].sources).toEqual(names.slice(-16))
+})

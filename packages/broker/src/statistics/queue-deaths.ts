@@ -2,7 +2,7 @@
  * Counts the messages that each queue has dropped or dead-lettered on this node, and the dead-lettered ones that it has
  * received. The counts end when the node stops leading the queue. Most queues never have any, and take no memory.
  */
-import { textHeaderOffset } from '@warren/codec'
+import { readContentHeader, textHeaderOffset } from '@warren/codec'
 import type { Cause, Clock, MessageRef, QueueName, QueueUid, RefusalEvent, VhostName } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import type { DeathReason } from '../dead-letters/death-record.ts'
@@ -28,10 +28,19 @@ interface Series {
 
 /** The dead-lettered messages that a queue has received. */
 export interface DeadLetterArrivals extends Series {
-  /** Whether any had not simply expired, as the messages of a delay queue do. */
+  /** Whether any had not simply expired, as the messages of a delay queue do, or had expired in a work queue. */
   hasFailure: boolean
   /** The lowest number of ready messages that any of them has found in the queue. */
   lowestReady: number
+}
+
+/** A series of arrivals that have all expired. It is a delay or a retry, unless one of its sources is a work queue. */
+export interface ExpiredArrivals {
+  readonly uid: QueueUid
+  readonly count: number
+  /** The names of the latest queues in which the messages have expired. */
+  readonly sources: readonly string[]
+  markAsFailure(): void
 }
 
 /** The messages that a queue has discarded for one cause. */
@@ -60,10 +69,12 @@ const DISCARD_REASONS: ReadonlyMap<Cause, DropReason | 'uncounted'> = new Map([
 const EXPIRED_INITIAL = 0x65
 /** Fewer entries of deleted queues are not worth a pass. */
 const PRUNE_SIZE_MIN = 1024
+/** A framework may declare a delay queue for each message, so a series keeps only its latest sources. */
+const SOURCES_MAX = 16
 
 interface Entry {
   counts: DeathCounts | undefined
-  arrivals: DeadLetterArrivals | undefined
+  arrivals: (DeadLetterArrivals & { readonly sources: string[] }) | undefined
   /** The latest series of each cause. */
   discards: Discards[]
 }
@@ -113,8 +124,18 @@ export class QueueDeaths {
 
     const entry = this.#entryOf(uid)
     if (entry.arrivals === undefined || hasEnded(entry.arrivals, wallMs))
-      entry.arrivals = { firstAtMs: wallMs, lastAtMs: wallMs, count: 0, hasFailure: false, lowestReady: ready }
+      entry.arrivals = {
+        firstAtMs: wallMs,
+        lastAtMs: wallMs,
+        count: 0,
+        hasFailure: false,
+        lowestReady: ready,
+        sources: [],
+      }
     const { arrivals } = entry
+    // Decoding a name allocates, so at most one message per millisecond is sampled.
+    const isSampled = arrivals.count === 0 || arrivals.lastAtMs !== wallMs
+    if (isSampled && hasExpired && !arrivals.hasFailure) addSource(arrivals.sources, source, contentStart)
     arrivals.count += 1
     arrivals.lastAtMs = wallMs
     arrivals.lowestReady = Math.min(arrivals.lowestReady, ready)
@@ -131,6 +152,19 @@ export class QueueDeaths {
   /** The latest series, which may have ended. */
   arrivalsOf(uid: QueueUid): Readonly<DeadLetterArrivals> | undefined {
     return this.#entries.get(uid)?.arrivals
+  }
+
+  /** The series that have not ended, and have no failure so far. */
+  expiredArrivals(wallMs: number): readonly ExpiredArrivals[] {
+    const current: ExpiredArrivals[] = []
+    for (const [uid, { arrivals }] of this.#entries) {
+      if (arrivals === undefined || arrivals.hasFailure || hasEnded(arrivals, wallMs)) continue
+      const markAsFailure = (): void => {
+        arrivals.hasFailure = true
+      }
+      current.push({ uid, count: arrivals.count, sources: [...arrivals.sources], markAsFailure })
+    }
+    return current
   }
 
   /** The series of all queues that have not ended. A queue may have been deleted since. */
@@ -158,6 +192,13 @@ export class QueueDeaths {
 
 function newEntry(): Entry {
   return { counts: undefined, arrivals: undefined, discards: [] }
+}
+
+function addSource(sources: string[], content: Buffer, contentStart: number): void {
+  const name = readContentHeader(content, contentStart, 'x-last-death-queue')
+  if (name?.type !== 'longstr' || sources.includes(name.value)) return
+  sources.push(name.value)
+  if (sources.length > SOURCES_MAX) sources.shift()
 }
 
 function countsOf(entry: Entry): DeathCounts {

@@ -17,6 +17,7 @@ import { type CommandRows, MONITORING } from '../registry/entry-points.ts'
 import { QUEUE_UID, VHOST } from '../registry/fields.ts'
 import { membersOf, runOnAllNodes, runOnQueue } from '../registry/run-action.ts'
 import { discardFindings } from './discard-findings.ts'
+import { checkExpirySources } from './expiry-sources.ts'
 import {
   type CodedFinding,
   decodeFinding,
@@ -229,7 +230,8 @@ export const flowOfQueue = defineQueueAction({
   destroys: false,
   permission: { tag: 'monitoring' },
   runsOn: 'queueLeader',
-  run({ app }, _input, uid) {
+  async run({ app, node }, _input, uid) {
+    await checkExpirySources({ app, node }, uid)
     const queue = app.ledQueue(uid)
     return ok(queue === undefined ? [] : flowFindings(queue, queueContext(app)).map(encodeFinding))
   },
@@ -261,6 +263,7 @@ export const findingsOnNode = defineAction({
   permission: { tag: 'monitoring' },
   runsOn: 'allNodes',
   async run(place) {
+    await checkExpirySources(place)
     const isMuted = mutedTest(place.app.metadata)
     const found = [...serviceFindings(place), ...(await ledQueueFindings(place.app))]
     // Muted findings have a limit of their own, so that they displace no others.

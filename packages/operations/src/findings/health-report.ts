@@ -1,4 +1,4 @@
-/** Counts findings, queue states and replicas for the metrics. It asks no other node, so a failure delays no scrape. */
+/** Counts findings, queue states and replicas for the metrics. It awaits no other node, so a failure delays no scrape. */
 
 import { type Metadata, nodeGroupCount, replicasWanted, roleOf } from '@warren/model'
 import { type FailureDomains, failureDomains } from '../cluster/failure-domains.ts'
@@ -8,6 +8,7 @@ import type { Place } from '../node/node-control.ts'
 import type { LeaderQueueState } from '../node/node-reports.ts'
 import type { Members } from '../queues/queue-view.ts'
 import { membersOf } from '../registry/run-action.ts'
+import { checkExpirySources } from './expiry-sources.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
@@ -65,6 +66,7 @@ const surveys = new MetadataCache<QueueSurvey>()
 export async function healthReport(place: Place): Promise<HealthReport> {
   const { app, node } = place
   const { metadata } = app
+  void checkExpirySources(place) // An answer that comes too late counts in the next report.
   const isMuted = mutedTest(metadata)
   const survey = await surveys.get(metadata, () => surveyQueues(metadata, membersOf(place), isMuted))
   const { queues, domains } = survey

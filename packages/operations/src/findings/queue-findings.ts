@@ -18,7 +18,7 @@ const BLOCKING_QUEUES_MAX = 10
 /** A shovel's queue is reported from this part of its limit on, so that the warning comes before the first nack. */
 const FULL_PART = 0.8
 /** Fewer dead-lettered messages in a series are single failures, which a dead-letter queue exists to keep. */
-const DEAD_LETTER_GROWTH_MIN = 10
+export const DEAD_LETTER_GROWTH_MIN = 10
 
 export interface QueueContext {
   readonly wallMs: number
@@ -121,8 +121,9 @@ const deadLettersGrowing: Check = ({ record, numbers, deadLetterArrivals: arriva
   const { deadLetterExchange, messageTtlMs } = record.settings
   const passesOn = leadsToQueue(record)
   if (passesOn && messageTtlMs !== undefined) return undefined // The wait queue of a retry loop.
-  // Expired messages are also what a delay queue sends to a work queue. They count only at the end of a dead-letter
-  // route, which a policy for all queues marks by giving the dead-letter queue its own exchange.
+  // Expired messages are also what a delay queue sends to a work queue. They count if they come from a work queue
+  // (`checkExpirySources`), or at the end of a dead-letter route, which a policy for all queues marks by giving the
+  // dead-letter queue its own exchange.
   const isEndOfRoute = deadLetterExchange !== undefined && !passesOn
   if (!arrivals.hasFailure && !isEndOfRoute) return undefined
 

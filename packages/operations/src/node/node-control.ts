@@ -7,6 +7,7 @@ import type { Credentials, LoginError, Principal } from '@warren/auth'
 import type { BackupService } from '@warren/backup'
 import type {
   Discards,
+  ExpiredArrivals,
   FutureStream,
   LeaderQueue,
   MessagePeek,
@@ -288,6 +289,8 @@ export interface AppControl {
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
   /** The messages that queues have recently discarded on this node, by queue and cause. */
   discards(wallMs: number): readonly Discards[]
+  /** For each queue that this node leads, and that has recently received only expired messages. */
+  expiredArrivals(wallMs: number): readonly ExpiredArrivals[]
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]

@@ -5,6 +5,7 @@ import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
   type Discards,
+  type ExpiredArrivals,
   type FutureStream,
   IDLE_STATISTICS,
   type LeaderQueue,
@@ -415,6 +416,10 @@ export class RunningApp implements AppControl {
 
   discards(wallMs: number): readonly Discards[] {
     return this.#application.broker.directory.counts.deaths.discards(wallMs)
+  }
+
+  expiredArrivals(wallMs: number): readonly ExpiredArrivals[] {
+    return this.#application.broker.directory.counts.deaths.expiredArrivals(wallMs)
   }
 
   streamDamage(): readonly StreamDamageFacts[] {
