@@ -8,7 +8,7 @@ export interface Phases {
   readonly sampleSeconds: number
 }
 
-/** The CPU time of all nodes for one delivery, commit or idle second. */
+/** The CPU time of all nodes for one delivery, commit, temporary queue or idle second. */
 export interface Cost {
   readonly micros: number
   /** Leaves out the threads that compile, collect garbage and write to disk. */
@@ -17,7 +17,7 @@ export interface Cost {
 
 /** The totals of one system at one moment. */
 export interface Reading {
-  /** Deliveries, commits or seconds. */
+  /** Deliveries, commits, queues or seconds. */
   readonly count: number
   readonly processorMs: number
   readonly mainThreadMs: number

@@ -6,6 +6,7 @@ import type { System } from '../messages/systems.ts'
 import { measureCommits } from './commits.ts'
 import { type Cost, costBetween, type Phases, readingOf } from './cost.ts'
 import { measureMessages, type PerfScenario } from './messages.ts'
+import { measureTemporaryQueues, TEMPORARY_QUEUE_CHANNELS } from './temporary-queues.ts'
 
 /** V8 and the node collect the garbage of the start within this time. One such collection could double a sample. */
 const IDLE_AFTER_MS = 45_000
@@ -16,7 +17,7 @@ export interface Row {
   readonly name: string
   readonly text: string
   readonly nodes: 1 | 3
-  readonly unit: 'message' | 'commit' | 'second'
+  readonly unit: 'message' | 'commit' | 'queue' | 'second'
   /** Loads all systems at the same moment, and returns the cost for each. */
   measure(systems: readonly System[], phases: Phases): Promise<Cost[]>
 }
@@ -42,6 +43,13 @@ const commitRows = COMMIT_ROWS.filter(({ source }) => source !== 'group').flatMa
 export const ROWS: readonly Row[] = [
   ...messageRows,
   ...commitRows,
+  {
+    name: 'temporary-queues',
+    text: `${TEMPORARY_QUEUE_CHANNELS} channels declare and delete exclusive, server-named queues`,
+    nodes: 1,
+    unit: 'queue',
+    measure: measureTemporaryQueues,
+  },
   { name: 'idle', text: 'one node without clients', nodes: 1, unit: 'second', measure: measureIdle },
   { name: 'idle-cluster', text: 'three nodes without clients', nodes: 3, unit: 'second', measure: measureIdle },
 ]
@@ -49,7 +57,7 @@ export const ROWS: readonly Row[] = [
 export const DEFAULT_ROWS: readonly string[] = [
   ...['transient', 'transient-bare', 'transient-100b', 'persistent', '1m', 'small-clients-classic', 'idle'],
   ...['quorum', 'mirrored', 'quorum-64k', 'small-clients'],
-  ...['commits-quorum-1', 'commits-quorum-16', 'commits-classic-1', 'commits-classic-16'],
+  ...['commits-quorum-1', 'commits-quorum-16', 'commits-classic-1', 'commits-classic-16', 'temporary-queues'],
 ]
 
 /** Idle nodes use too little CPU time to count the phases in it, so both have a fixed length. */
