@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { BACKGROUND_TIMERS, NODE_TIMERS } from './node-clock.ts'
+import { BACKGROUND_TIMERS, NODE_SECRETS, NODE_TIMERS } from './node-clock.ts'
 
 test('a timer beyond the range of setTimeout does not fire before a short one', async () => {
   let hasFired = false
@@ -25,4 +25,11 @@ test.each([
   expect(callback).not.toHaveBeenCalled()
   vi.advanceTimersByTime(1)
   expect(callback).toHaveBeenCalledOnce()
+})
+
+test.each([16, 1000, 4096, 5000])('secrets of %i bytes differ and are filled to both ends', (length) => {
+  const secrets = Array.from({ length: 600 }, () => Buffer.alloc(length))
+  for (const secret of secrets) NODE_SECRETS.fill(secret)
+  const ends = secrets.flatMap((secret) => [secret.toString('hex', 0, 8), secret.toString('hex', length - 8)])
+  expect(new Set(ends).size).toBe(ends.length)
 })

@@ -51,7 +51,27 @@ export const NODE_RANDOM: Random = {
   below: (below: number) => Math.floor(Math.random() * below),
 }
 
-export const NODE_SECRETS: Secrets = { fill: (bytes) => void randomFillSync(bytes) }
+/** A call of the system's generator has a high fixed cost, so one call serves 256 generated names. */
+const SECRET_POOL_BYTES = 4096
+const secretPool = new Uint8Array(SECRET_POOL_BYTES)
+let unusedSecretBytes = 0
+
+export const NODE_SECRETS: Secrets = {
+  fill(bytes) {
+    if (bytes.length > SECRET_POOL_BYTES) {
+      randomFillSync(bytes)
+      return
+    }
+
+    if (bytes.length > unusedSecretBytes) unusedSecretBytes = randomFillSync(secretPool).length
+    // Each byte is handed out once and then erased, so the pool holds no secret that is in use.
+    for (let i = 0; i < bytes.length; i += 1) {
+      unusedSecretBytes -= 1
+      bytes[i] = secretPool[unusedSecretBytes] as number // Within bounds.
+      secretPool[unusedSecretBytes] = 0
+    }
+  },
+}
 
 /** A salt for checksums, which keeps a client from forging a log block inside a message. */
 export function randomSalt(): number {

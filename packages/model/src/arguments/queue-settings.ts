@@ -55,6 +55,8 @@ const NO_VALUES: QueueSettings['values'] = {}
 const sharedSettings = new WeakMap<PolicyDefinition, WeakMap<FieldTable, QueueSettings>>()
 /** Likewise the variants of those settings, by the values of the `QuorumDefaults`. */
 const sharedVariants = new WeakMap<QueueSettings, Map<string, QueueSettings>>()
+/** Those of an exclusive queue without arguments and policies, such as the reply queue of an RPC client. */
+let plainExclusive: QueueSettings | undefined
 
 /** `declared` has passed `checkQueueArguments`. An exclusive queue is never mirrored. */
 export function queueSettings(
@@ -64,6 +66,10 @@ export function queueSettings(
   defaults?: QuorumDefaults,
   isDurable = true,
 ): QueueSettings {
+  if (isExclusive && !isDurable && declared.length === 0 && definition === NO_POLICY) {
+    plainExclusive ??= mergedSettings(EMPTY_TABLE, NO_POLICY, true, undefined, false)
+    return plainExclusive
+  }
   if (queueTypeOf(declared) === 'stream') return settingsOfStream(declared, definition)
   // The shared settings are those of a durable queue, whose delivery limit can differ (CLASSICLIMIT-1).
   if (isExclusive || (!isDurable && definition[SAFE_DELIVERY_LIMIT] !== undefined))
@@ -223,6 +229,7 @@ function effectiveValue<Value>(
 
 /** `classic` if the type is absent, or unknown: `checkQueueArguments` refuses an unknown one. */
 export function queueTypeOf(declared: FieldTable): QueueType {
+  if (declared.length === 0) return 'classic'
   return effectiveValue(SETTINGS.queueType, declared) ?? 'classic'
 }
 

@@ -40,6 +40,7 @@ import {
 import { readAdvanceSwitchover, readBeginSwitchover, readStandbyVhosts } from './site-encoding.ts'
 import { bytesToTable, embedded, type Read, UnknownCommandError, type WireNumber, wireInteger } from './wire.ts'
 
+type Writable<Value> = { -readonly [Field in keyof Value]: Value[Field] }
 type Readers = { readonly [Kind in Command['kind']]: (command: Read<'Command'>) => Command }
 
 const READERS: Readers = {
@@ -378,22 +379,23 @@ function readDeclareExchange(message: Read<'DeclareExchange'>): DeclareExchange 
 
 function readDeclareQueue(message: Read<'DeclareQueue'>): DeclareQueue {
   const { durable, autoDelete, exclusive, serverNamed } = message
-  return {
+  // Temporary queues make this command and the deletion frequent, and assignments cost less than spreads.
+  const command: Writable<DeclareQueue> = {
     kind: 'declareQueue',
     vhost: message.vhost as VhostName,
     name: message.name as QueueName,
     durable,
     autoDelete,
-    ...optionalConnection(message.connection),
-    ...(message.user == null ? {} : { user: message.user as UserName }),
     exclusive,
     serverNamed,
     arguments: bytesToTable(message.arguments),
     leader: message.leader as NodeId,
     mirrors: message.mirrors as NodeId[],
-    ...(message.former == null ? {} : { former: readFormer(embedded<'FormerQueue'>(message.former)) }),
-    ...optionalDefaults(message),
   }
+  if (message.connection != null) command.connection = message.connection
+  if (message.user != null) command.user = message.user as UserName
+  if (message.former != null) command.former = readFormer(embedded<'FormerQueue'>(message.former))
+  return message.quorumDefaults == null ? command : { ...command, ...optionalDefaults(message) }
 }
 
 function optionalDefaults({
@@ -405,17 +407,18 @@ function optionalDefaults({
 }
 
 function readDeleteQueue(message: Read<'DeleteQueue'>): DeleteQueue {
-  return {
+  const command: Writable<DeleteQueue> = {
     kind: 'deleteQueue',
     vhost: message.vhost as VhostName,
     name: message.name as QueueName,
-    ...(message.uid == null ? {} : { uid: wireInteger(message.uid) as QueueUid }),
-    ...optionalConnection(message.connection),
     force: message.force,
-    ...(message.epoch == null ? {} : { epoch: message.epoch as Epoch }),
-    ...(message.unusedMs == null ? {} : { unusedMs: wireInteger(message.unusedMs) }),
-    ...(message.isEmpty ? { isEmpty: true } : {}),
   }
+  if (message.uid != null) command.uid = wireInteger(message.uid) as QueueUid
+  if (message.connection != null) command.connection = message.connection
+  if (message.epoch != null) command.epoch = message.epoch as Epoch
+  if (message.unusedMs != null) command.unusedMs = wireInteger(message.unusedMs)
+  if (message.isEmpty) command.isEmpty = true
+  return command
 }
 
 function readNodeUp(message: Read<'NodeUp'>): NodeUp {

@@ -3,6 +3,7 @@ import { ByteWriter, decodeTable, EMPTY_TABLE, encodeTable, type FieldTable } fr
 import { asSmallInteger } from '@warren/kernel'
 import protobuf from 'protobufjs/minimal.js'
 import type { warren } from '../generated/metadata.js'
+import { SharedStrings } from './shared-strings.ts'
 import { SharedTables } from './shared-tables.ts'
 
 /** The type in which protobufjs returns 64-bit fields. */
@@ -39,6 +40,8 @@ export function wireInteger(value: WireNumber): number {
   return asSmallInteger(integer)
 }
 
+const sharedStrings = new SharedStrings()
+
 /**
  * Decodes each string in one piece. protobufjs builds short strings from parts of eight characters, and V8 would retain
  * that chain of parts for the lifetime of the record.
@@ -46,6 +49,11 @@ export function wireInteger(value: WireNumber): number {
 class WholeStringReader extends protobuf.BufferReader {
   override stringVerify(): string {
     const start = this.pos
+    const end = this.uint32() + this.pos
+    const shared = end <= this.len ? sharedStrings.get(this.buf as Buffer, this.pos, end) : undefined // See `wireReader`.
+    this.pos = shared === undefined ? start : end
+    if (shared !== undefined) return shared
+
     const text = this.string()
     if (!text.includes('\uFFFD')) return text
     this.pos = start // The bytes may be invalid UTF-8.

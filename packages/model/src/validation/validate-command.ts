@@ -11,6 +11,7 @@ import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts
 import type { Command } from '../schema/command.ts'
 import type { InvalidCommand } from '../schema/domain-error.ts'
 import { exceededLimit, invalid } from './command-limits.ts'
+import { isPlainCommand } from './plain-command.ts'
 import { integerProblem, tableProblem, textProblem } from './value-problems.ts'
 
 /** Eight times the default AMQP frame size. Every node keeps a command in memory and in its Raft log. */
@@ -22,9 +23,12 @@ const WRONG_TYPE = 'has a value of the wrong type'
 /** Returns the command in normal form: exactly as every node will decode it. Never throws. */
 export function validateCommand(given: Command): Result<Command, InvalidCommand> {
   const decoded = encodedAndDecoded(given)
-  if (!decoded.ok) return decoded
-  const problem = exceededLimit(decoded.value)
-  return problem === undefined ? decoded : fail(problem)
+  return decoded.ok ? withinLimits(decoded.value) : decoded
+}
+
+function withinLimits(command: Command): Result<Command, InvalidCommand> {
+  const problem = exceededLimit(command)
+  return problem === undefined ? ok(command) : fail(problem)
 }
 
 /**
@@ -36,6 +40,7 @@ export class CommandValidator {
   readonly #results = new WeakMap<Command, Result<Command, InvalidCommand>>()
 
   validate(given: Command): Result<Command, InvalidCommand> {
+    if (isPlainCommand(given)) return withinLimits(given)
     return this.#results.getOrInsertComputed(given, validateCommand)
   }
 }
