@@ -14,7 +14,10 @@ import type { ChangeEntry } from '../schema/change-entry.ts'
 const ENTRY_BYTES_MIN = 256
 /** The numbers, codes and field headers of an encoded entry. */
 const FIXED_BYTES = 96
-/** Together 10,000 entries and 2.56 MB, which every snapshot of the metadata may have to write. */
+/**
+ * Together 10,000 entries and 2.56 MB, which every snapshot of the metadata may have to write. They take at most 8 MiB
+ * of heap, under 5 % of the smallest supported node's watermark, so no memory account is charged.
+ */
 const ENTRIES_MAX = { removals: 4_000, others: 4_000, temporary: 1_000, failures: 1_000 } as const
 /** A full section is trimmed to this part, so that one pass over it serves many additions. */
 const TRIMMED_PART = 7 / 8
