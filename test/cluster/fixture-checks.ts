@@ -6,6 +6,7 @@ import { open } from '@warren/testkit/clients'
 import { freePort, LocalNode, localNodes, queueFacts } from '@warren/testkit/nodes'
 import {
   callApi,
+  listChanges,
   mqttOptions,
   PERSISTENT,
   receive,
@@ -67,6 +68,15 @@ export async function expectDefinitions({ node, api, manifest }) {
     await (await open(Object.assign(new URL(node.uri), { username: user, password }).href)).close()
   }
   for (const queue of manifest.paused) expect(await queueFacts(node, queue, 'paused')).toMatchObject({ paused: true })
+}
+
+/** Every node has each recorded entry. The start adds further ones. */
+export async function expectChanges({ nodes, manifest }) {
+  if (manifest.changes === undefined) return // The history needs the feature flag of release 0.8.0.
+  for (const node of nodes) {
+    const changes = await listChanges(node)
+    for (const change of manifest.changes) expect(changes, node.name).toContainEqual(change)
+  }
 }
 
 /** An export also has the cluster's identity and the queues of MQTT sessions, and operator policies as parameters. */

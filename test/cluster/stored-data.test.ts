@@ -21,6 +21,7 @@ import {
 import type { GetMessage } from 'amqplib'
 import { afterEach, expect, test } from 'vitest'
 import {
+  expectChanges,
   expectCounts,
   expectDefinitions,
   expectMessages,
@@ -51,6 +52,7 @@ for (const fixture of FIXTURES) {
     const enabled = flags.filter(({ state }) => state === 'enabled').map(({ name }) => name)
     expect(enabled).toEqual(expect.arrayContaining([...REQUIRED_FLAG_NAMES]))
     await expectDefinitions(cluster)
+    await expectChanges(cluster)
     await expectMessages(cluster)
     await Promise.all([expectWaitingMessages(cluster), expectSavedMessages(cluster)])
   })

@@ -4,10 +4,16 @@ import type { IClientOptions } from 'mqtt'
 import { open } from '../clients/index.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
 import { StreamClient } from '../streams/index.ts'
+import type { Definition } from './manifest.ts'
 
 /** MQTT 5: the session does not expire. */
 const NEVER_EXPIRES = 0xffff_ffff
 const PREFETCH = 1000
+/** The stored fields of an entry of the history. */
+const CHANGE_COLUMNS = [
+  ...['time', 'node', 'action', 'kind', 'vhost', 'name', 'related', 'detail', 'temporary', 'outcome', 'error'],
+  ...['losing_side', 'cause', 'messages', 'user', 'protocol', 'address', 'connection', 'client'],
+]
 
 export async function withChannelOf<Value>(
   node: LocalNode,
@@ -68,4 +74,9 @@ export async function callApi(port: number, method: string, path: readonly strin
   const text = await response.text()
   if (!response.ok) throw new Error(`${method} ${route}: ${response.status} ${text}`)
   return text === '' ? undefined : JSON.parse(text)
+}
+
+/** The whole history of changes, as this node has it. */
+export async function listChanges(node: LocalNode): Promise<readonly Definition[]> {
+  return JSON.parse(await node.mustCtl('list_changes', ...CHANGE_COLUMNS, '--limit', '10000', '--formatter', 'json'))
 }

@@ -66,4 +66,6 @@ export interface Manifest {
   /** Messages from the losing side of a partition, whose queues are deleted. A backup omits them. */
   readonly saved: (WaitingMessages & { readonly type: 'classic' | 'stream' })[]
   readonly paused: string[]
+  /** The history of changes, as `ctl list_changes` prints it. A backup omits it. */
+  changes?: readonly Definition[]
 }

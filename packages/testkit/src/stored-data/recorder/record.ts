@@ -18,6 +18,7 @@ import { extractRelease } from '../released-version.ts'
 import { FIRST_RELEASE } from '../releases.ts'
 import { recordAccess, recordExchanges, recordParameters } from './definition-subjects.ts'
 import { declareCommitQueues, recordPreparedCommit, recordSavedMessages } from './failure-subjects.ts'
+import { recordChangeHistory } from './history-subject.ts'
 import { recordMqtt, recordStream, recordStreamShovel, recordSuperStream } from './protocol-subjects.ts'
 import * as queues from './queue-subjects.ts'
 import { type FeatureFlagRow, numbered, Recording } from './recording.ts'
@@ -47,10 +48,11 @@ const SUBJECTS: readonly Subject[] = [
   [recordMqtt, 'mqtt_sessions'],
   [declareCommitQueues, 'atomic_commits'],
 ]
-/** A backup has neither pauses nor the positions of shovels. The last subject kills a node. */
+/** A backup has no pauses, positions of shovels or history of changes. The last subject kills a node. */
 const SUBJECTS_AFTER_BACKUP: readonly Subject[] = [
   [queues.recordPausedQueue, 'queue_maintenance'],
   [recordStreamShovel, 'shovel_progress'],
+  [recordChangeHistory, 'warren_0.8.0'],
   [awaitSyncs],
   [recordPreparedCommit, 'atomic_commits'],
 ]
