@@ -82,6 +82,7 @@ test('forget_cluster_node --offline on a node whose process is down, for one tha
   second.start()
   await second.ready()
   expect(await second.mustCtl('list_queues', '-s', 'name')).toBe('stays\n')
+  expect(await second.mustCtl('list_changes', '-s', '--action', 'delete', '--name', ONE, 'user')).toBe('rmq-cli\n')
   expect(await clusterStatus(second)).toEqual({ disc: [TWO], ram: [], running: [TWO] })
   first.start()
   expect(await first.exited()).toBe(69)

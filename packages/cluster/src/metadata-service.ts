@@ -131,7 +131,7 @@ export class MetadataService implements MetadataAccess {
       ownVitals: () => this.#vitals.current(),
       isDiskFull: (node) => this.#vitals.isDiskFull(node),
       startOwnLineage: (lineage, others) => this.#startOwnLineage(lineage, { forgotten: [], ...others }),
-      promoteSite: (lineage, unreachable) => this.#promote(lineage, unreachable),
+      promoteSite: (lineage, unreachable, initiator) => this.#promote(lineage, unreachable, initiator),
       isStopping: (node, incarnation) => this.#coordinator.isStopping(node, incarnation),
       isYielding: () => this.#partition.isYielding,
       isSeparate: (lineage) => this.#partition.isSeparate(lineage),
@@ -273,7 +273,7 @@ export class MetadataService implements MetadataAccess {
     this.#watch.start()
     this.majority.start(contacts.length)
     this.#replica.start()
-    if (forced !== undefined) forceStart(this.#host, recovery, forced.forget, this.#startOwnLineage.bind(this))
+    if (forced !== undefined) forceStart(this.#host, recovery, forced, this.#startOwnLineage.bind(this))
     this.#ticker.start()
     const needsLeader = forced !== undefined || this.#options.hasLostHistory === true
     this.#standby.isMerging = this.#options.hasLostHistory === true
@@ -532,18 +532,14 @@ export class MetadataService implements MetadataAccess {
   }
 
   /** A promotion counts one more than any known one, so that two sites never both keep serving. */
-  #promote(lineage: Lineage, unreachable: readonly NodeId[]): void {
+  #promote(lineage: Lineage, unreachable: readonly NodeId[], initiator: Initiator): void {
     const { isOutranked, known } = this.#promotions
-    this.#startOwnLineage(lineage, {
-      forgotten: [],
-      promotesSite: true,
-      unreachable,
-      ...(isOutranked && { knownPromotions: known }),
-    })
+    const count = isOutranked && { knownPromotions: known }
+    this.#startOwnLineage(lineage, { forgotten: [], promotesSite: true, unreachable, ...count }, initiator)
   }
 
-  #startOwnLineage(lineage: Lineage, how: LineageStart): void {
-    this.#replica.startOwnLineage(lineage, how)
+  #startOwnLineage(lineage: Lineage, how: LineageStart, initiator?: Initiator): void {
+    this.#replica.startOwnLineage(lineage, how, initiator)
     this.#watch.beat() // Peers must learn the new lineage before its first Raft message.
   }
 

@@ -1,7 +1,7 @@
 /** The dependencies and settings of a `MetadataService`. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
-import type { Command, Metadata } from '@warren/model'
+import type { Actor, Command, Metadata } from '@warren/model'
 import type { ControlLanes, Heartbeat, OwnVitals, Peer } from './interfaces/control.ts'
 import type { DiskActivity } from './interfaces/health.ts'
 import type { ClusterSettings, LocalMember, ProposeDone } from './interfaces/metadata-access.ts'
@@ -53,7 +53,7 @@ export interface MetadataServiceOptions {
   /** Default: replicas are never rebuilt. */
   readonly rebuild?: RebuildSettings
   /** Starts a new lineage alone and removes these members (force_boot, forget_cluster_node --offline). */
-  readonly forced?: { readonly forget: readonly NodeId[] }
+  readonly forced?: { readonly forget: readonly NodeId[]; readonly actor?: Actor }
   /** The node has left a lineage, and must compare its data with current metadata. A standby member then waits for it. */
   readonly hasLostHistory?: boolean
   /** LEARNER-7. Default: no check. */

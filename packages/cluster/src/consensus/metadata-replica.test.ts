@@ -281,6 +281,19 @@ describe('a new lineage', () => {
     expect(replica.node.configuration).toEqual({ voters: ['a'], learners: ['b'] })
   })
 
+  test('has the operator who forced it in its proposal', () => {
+    const { replica, run } = following()
+    const actor = { user: 'rmq-cli', protocol: 'ctl', address: '', connection: '', client: '' }
+    const actors = []
+    replica.onEvents((_events, _index, proposal) => {
+      if (proposal?.command.kind === 'startLineage') actors.push(proposal.origin.actor)
+    })
+    replica.startOwnLineage(5, { forgotten: ['c'], takesOver: true }, { actor })
+    run()
+
+    expect(actors).toEqual([actor])
+  })
+
   test('does not rely on an uncommitted reduction to two voters (LINEAGE-1)', () => {
     const { replica, append } = following()
     append(

@@ -263,7 +263,7 @@ export class MetadataReplica {
   }
 
   /** Unsafe: starts a new lineage in which this node is the only voter and the other members are learners (LINEAGE-1). */
-  startOwnLineage(lineage: Lineage, how: LineageStart): void {
+  startOwnLineage(lineage: Lineage, how: LineageStart, initiator?: Initiator): void {
     const { self, clock, settings } = this.#options
     this.#copy.begins(lineage)
     const { forgotten } = how
@@ -276,7 +276,7 @@ export class MetadataReplica {
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
     assert(pending !== undefined, 'a configuration change is always accepted')
-    pending.origin = this.#originOf()
+    pending.origin = this.#originOf(initiator)
     const termStart = forcedTermStart(this.node, lastKept, this.#options.random)
     const context = encodeProposal({ ...this.#book.proposalOf(pending), termStart })
     pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term

@@ -1,7 +1,7 @@
 /** The view of the node that membership and partition handling share: the replica, the peers and the node's ports. */
 
 import type { Clock, Lineage, Log, NodeId, Random, Timers } from '@warren/kernel'
-import { DEFAULT_SITE, type MemberRecord, missingRequiredFlags, type StartLineage } from '@warren/model'
+import { DEFAULT_SITE, type Initiator, type MemberRecord, missingRequiredFlags, type StartLineage } from '@warren/model'
 import { logHistoryOf } from '../consensus/log-history.ts'
 import type { MetadataReplica } from '../consensus/metadata-replica.ts'
 import type { Visibility } from '../consensus/visibility/visibility.ts'
@@ -32,7 +32,7 @@ interface HostParts {
   /** Makes this node the only voter of a new lineage. Unsafe unless the partition policy has decided it. */
   startOwnLineage(lineage: Lineage, others: Pick<StartLineage, 'apart' | 'isExclusive'>): void
   /** Like `startOwnLineage`, and makes this node's site the primary site. Unsafe unless `SitePromotion` has decided it. */
-  promoteSite(lineage: Lineage, unreachable: readonly NodeId[]): void
+  promoteSite(lineage: Lineage, unreachable: readonly NodeId[], initiator: Initiator): void
   /** Whether this incarnation of the node has announced a planned stop. */
   isStopping(node: NodeId, incarnation: number): boolean
   /** Whether this lineage is about to be abandoned, so that no node may join it. */

@@ -1,5 +1,5 @@
 import type { Lineage, NodeId } from '@warren/kernel'
-import { drawLineage } from '@warren/model'
+import { drawLineage, type Initiator } from '@warren/model'
 import type { LineageStart } from '../consensus/metadata-replica.ts'
 import { whyNotForced } from '../consensus/recovered-node.ts'
 import type { RaftRecovery } from '../interfaces/raft-store.ts'
@@ -9,13 +9,13 @@ import type { ClusterHost } from './cluster-host.ts'
 export function forceStart(
   { self, node, metadata, lineage: from, random, log, isWhole }: ClusterHost,
   recovery: RaftRecovery,
-  forgotten: readonly NodeId[],
-  startLineage: (lineage: Lineage, how: LineageStart) => void,
+  { forget: forgotten, actor }: Initiator & { readonly forget: readonly NodeId[] },
+  startLineage: (lineage: Lineage, how: LineageStart, initiator: Initiator) => void,
 ): void {
   const to = drawLineage(random, metadata.lineages)
   const obstacle = whyNotForced(self.id, node.lastIndex > 0 && isWhole(), recovery)
   if (obstacle === undefined) {
     log.warn('forced start: continuing without the other nodes', { from, to, forgotten })
-    startLineage(to, { forgotten, takesOver: true })
+    startLineage(to, { forgotten, takesOver: true }, { actor })
   } else log.error('the start cannot be forced', { reason: obstacle })
 }

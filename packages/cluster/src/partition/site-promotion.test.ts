@@ -10,6 +10,7 @@ const OWN = { lineage: 5, isCutOff: false, term: 2, index: 10, voters: [] }
 const VIEW = { site: 'west', name: 'rabbit@b', standing: 'standby', promotions: 0, position: OWN, answering: [] }
 const LONGER = { ...VIEW, position: { ...OWN, index: 11 } }
 const FORCED = { isForced: true, isDryRun: false }
+const OPERATOR = { user: 'alice', protocol: 'http', address: '10.0.0.1', connection: '', client: '' }
 const EXITED = { isUp: false, isRefusing: true }
 const STARTED = { isUp: true, isRunning: false }
 const SWITCHED_OVER = { members: { a: { isStandby: false }, c: { isStandby: true } }, sites: { primary: 'west' } }
@@ -52,6 +53,17 @@ test.each([
 
   expect(request()).toMatchObject([{ kind }])
   expect(node.host.promoteSite).toHaveBeenCalledTimes(kind === 'promoted' ? 1 : 0)
+})
+
+test.each([
+  ['its operator', OPERATOR, OPERATOR],
+  ['no operator if the request has a malformed one', { user: 1 }, undefined],
+])('a promotion names %s', (_, actor, named) => {
+  const { node, promotion } = standbySite()
+  promotion.request({ ...FORCED, actor }, () => {})
+  node.after(0)
+
+  expect(node.host.promoteSite).toHaveBeenCalledWith(expect.any(Number), ['b'], { actor: named })
 })
 
 test.each([

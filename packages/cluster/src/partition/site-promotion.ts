@@ -16,7 +16,14 @@
  * crash the next start applies it. The other nodes follow as in partition-merge.ts.
  */
 import { fail, type NodeId, ok } from '@warren/kernel'
-import { drawLineage, historyPointOf, type MemberRecord, type Metadata, promotionLosses } from '@warren/model'
+import {
+  drawLineage,
+  historyPointOf,
+  type MemberRecord,
+  type Metadata,
+  parseActor,
+  promotionLosses,
+} from '@warren/model'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import { MEMBERSHIP } from '../protocol/membership-messages.ts'
@@ -100,7 +107,7 @@ export class SitePromotion {
   }
 
   /** Runs on the node with the longest log. */
-  #decide({ isForced, isDryRun }: PromotionRequest, views: Views): PromotionResult {
+  #decide({ isForced, isDryRun, actor }: PromotionRequest, views: Views): PromotionResult {
     const host = this.#host
     // PROMOTE-5. The standing is read again, because another request may have ended while the views were collected.
     const isChanging =
@@ -121,7 +128,7 @@ export class SitePromotion {
       to: lineage,
       ...figures,
     })
-    host.promoteSite(lineage, idsOf(unreachable))
+    host.promoteSite(lineage, idsOf(unreachable), { actor: parseActor(actor) }) // Another node may have sent it.
     return ok({ kind: 'promoted', report })
   }
 

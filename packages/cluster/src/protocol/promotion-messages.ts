@@ -1,6 +1,7 @@
 /** Requests among the nodes of a standby site for its forced promotion, and the results that the operator receives. */
 
 import { assertNever, type NodeId, type NodeName, type Result, type VhostName } from '@warren/kernel'
+import type { Actor } from '@warren/model'
 import type { PeerMismatch } from '../interfaces/control.ts'
 import type { PositionAnswer } from './partition-messages.ts'
 import { jsonObject, NO_PAYLOAD, type RequestType } from './request-type.ts'
@@ -10,6 +11,8 @@ export interface PromotionRequest {
   readonly isForced: boolean
   /** Reports what a promotion would do, and changes nothing. It needs no `isForced`. */
   readonly isDryRun: boolean
+  /** The operator, for the history of changes. */
+  readonly actor?: Actor | undefined
 }
 
 /** The last lag that a standby node has stored. */

@@ -5,6 +5,7 @@ import { ok } from '@warren/kernel'
 import { previewPromotion } from '@warren/model'
 import { z } from 'zod'
 import { nextSlice } from '../node/activity.ts'
+import { currentActor } from '../node/current-actor.ts'
 import type { NodeControl } from '../node/node-control.ts'
 import { defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import {
@@ -66,7 +67,7 @@ export async function runPromotion(
   node: NodeControl,
   { dry_run: isDryRun, force: isForced }: z.output<typeof PROMOTION_INPUT>,
 ): Promise<Outcome<PromotionFacts>> {
-  const result = await node.promoteSite({ isDryRun, isForced })
+  const result = await node.promoteSite({ isDryRun, isForced, actor: currentActor() })
   if (!result.ok) {
     const { error } = result
     const text = promotionRefusalText(error)

@@ -32,7 +32,7 @@ import {
   type Timer,
   type Timers,
 } from '@warren/kernel'
-import type { MemberRecord, Metadata } from '@warren/model'
+import type { Actor, MemberRecord, Metadata } from '@warren/model'
 import type { StartRefusal } from '@warren/operations'
 import {
   CopyRegistry,
@@ -91,7 +91,7 @@ export interface CoreOptions extends RaftSourceOptions {
   readonly lineage: Lineage | undefined
   readonly promotions?: PromotionCounts
   /** Set for a forced start, which continues without the other members and removes those in `forget`. */
-  readonly forced: { readonly forget: readonly NodeId[] } | undefined
+  readonly forced: { readonly forget: readonly NodeId[]; readonly actor?: Actor } | undefined
   readonly startRecord: StartRecord & HeartbeatRecord
   /** See `Identity`. Default: the node's id. */
   readonly messageLogId?: NodeId | undefined

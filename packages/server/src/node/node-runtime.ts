@@ -12,7 +12,7 @@ import type { DuplicateRefusal, Peer, PromotionRequest, PromotionResult } from '
 import type { Config } from '@warren/config'
 import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, RefusalHistory, type Result, Scheduler } from '@warren/kernel'
-import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
+import { actorOf, CTL_USER, type MemberRole, type Metadata, type MetadataEvent } from '@warren/model'
 import type {
   AppState,
   ChangeRoleRefusal,
@@ -377,7 +377,9 @@ export class NodeRuntime implements NodeControl {
     const formed = await (this.#options.firstNode?.join(this.#membership, state.stopAsked.signal) ??
       this.#discovery.prepare(state))
     if (!formed.ok) return formed
-    return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
+    const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
+    // Only ctl can request a forced start.
+    return ok(forced && { ...forced, actor: actorOf({ user: CTL_USER, protocol: 'ctl' }) })
   }
 
   #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {
