@@ -10,9 +10,9 @@ function roundTrip(texts) {
   return texts.map(() => reader.stringVerify())
 }
 
-test('strings of any length and alphabet are decoded unchanged, also when they are repeated', () => {
+test('strings of any length and alphabet are decoded unchanged, also when they are repeated', async () => {
   const text = fc.oneof(fc.string({ maxLength: 140, size: 'max' }), fc.string({ unit: 'binary' }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(text), (texts) => {
       expect(roundTrip([...texts, ...texts])).toEqual([...texts, ...texts])
     }),
