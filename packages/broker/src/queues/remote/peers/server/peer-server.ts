@@ -248,7 +248,7 @@ export class PeerServer implements ConfirmParts, GateWaiter {
   publish(buffer: Buffer, start: number, end: number, isNumbered = false): 'accepted' | 'refused' | 'parked' {
     const sequence = readU64(buffer, start) // `isWellFormed` has checked the length.
     const isAnswered = sequence > 0
-    const mayBeLate = isNumbered || !isAnswered // PEERSERVER-7
+    const mayBeLate = isNumbered || !isAnswered // PEERSERVER-7: its publisher would not notice a refusal.
     let moved: QueueUid[] | undefined
     const record = start + PUBLISH_HEADER_BYTES + readU16(buffer, start + 8) * UID_BYTES
     const message = this.#message
