@@ -411,7 +411,7 @@ export class Broker {
       if (cause === 'maintenance' && connection.hasOrderlyEnd) {
         // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
         connection.finishDeadline ??= this.#timers.after(STOP_WAIT_MS, close)
-        if (!connection.passAlarm()) close()
+        if (!connection.passAlarm() && connection.isBlocked) close()
       } else close()
       closed += 1
     }
