@@ -159,6 +159,11 @@ export class SimNode {
     return state?.kind === 'running' && !state.stopAsked.signal.aborted
   }
 
+  get isStopping(): boolean {
+    const kind = this.#runtime?.runner.state.kind
+    return kind === 'stopping' || (kind === 'running' && !this.isRunning)
+  }
+
   get isHealthy(): boolean {
     return this.process.isAlive && !this.process.isStopped
   }

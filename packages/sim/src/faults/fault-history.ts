@@ -16,7 +16,7 @@ import type { World } from '../world/world.ts'
  *   and for ever if it returns with another identity.
  * - `stall`: the process is frozen, or its monotonic clock has jumped.
  * - `partition`: a link of the node is cut, a firewall refuses it, or its messages are delayed.
- * - `stopOnFullDisk`: two faults at once. The application stops or has stopped, for any reason, and its disk is full.
+ * - `stopOnFullDisk`: two faults at once. The application is stopping, for any reason, and its disk is full.
  * - `degraded`: the disk or the link is slow.
  * - `hungDisk`: the disk has been throttled for longer than the pause that must only delay clients.
  * - `corruption`: the disk has corrupted or lost data, which the node may find at any later time.
@@ -173,8 +173,7 @@ export class FaultHistory {
     if (hasSlowDisk || network.slowLink?.processes.includes(name) === true) this.#hold('degraded', name)
     if (nowMs - state.lastWithoutThrottleMs > PAUSE_MS_MAX) this.#hold('hungDisk', name)
     if (node.isDiskFull || application?.messageLog.isDiskFull === true) this.#hold('fullDisk', name)
-    const isStopping = process.isAlive && !node.isRunning
-    if (isStopping && this.had(['fullDisk'], [name], nowMs)) this.#hold('stopOnFullDisk', name)
+    if (node.isStopping && this.had(['fullDisk'], [name], nowMs)) this.#hold('stopOnFullDisk', name)
     if (node.hasCorruptData) this.#hold('corruption', name)
   }
 

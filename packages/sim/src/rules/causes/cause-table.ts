@@ -41,6 +41,8 @@ const MERGE_MS = 4_000
 const REDELIVERY_MS = 4_000
 /** The next reservation of indexes needs a metadata quorum, which may be missing until the workload's faults end. */
 const RESERVATION_MS = 15_000
+/** A stop can be shorter than the interval at which the ledger of unconfirmed publishes looks for faults. */
+const OBSERVATION_MS = 10
 /** A message stays lost when the replica that has corrupted it is removed. */
 const WHOLE_RUN_MS = 600_000
 
@@ -182,7 +184,7 @@ export const CAUSE_TABLE = {
     outcomes: ['drop', 'loss'],
     faults: ['stopOnFullDisk'],
     on: ['node'],
-    afterMs: 0,
+    afterMs: OBSERVATION_MS,
     paragraph: ['guarantees.md#what-holds-for-a-client', 'stops without disk space for it'],
   },
 } as const satisfies Record<string, CauseRow>
