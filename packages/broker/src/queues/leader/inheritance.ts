@@ -5,7 +5,7 @@
 
 import type { LogIndex } from '@warren/kernel'
 import { NO_TTL, type Position, type PositionBatch } from '@warren/kernel'
-import { isJustPromoted, isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
+import { isTransactionQueue, QUEUE_TYPES, type QueueRecord } from '@warren/model'
 import {
   ExemptMessages,
   MESSAGE_REDELIVERED,
@@ -117,18 +117,13 @@ export class Inheritance {
   }
 }
 
-/** Whether a replicated queue has just passed from a former leader to one of its mirrors. */
-export function isHandedOver(record: QueueRecord): boolean {
-  return record.mirrors.length > 0 && record.parted.length > 0 && isJustPromoted(record)
-}
-
 /**
- * The producer table of a queue that opens without a replica's. The mirrors of a new queue are in sync from its
+ * The producer table of a queue that opens without a replica. The mirrors of a new queue are in sync from its
  * declaration, so one can be promoted before its first session. It has inherited nothing, so every publish that was
  * sent to an earlier leader is new (SEQUENCE-2), and none needs a nack.
  */
-export function firstProducers(record: QueueRecord, isBlank: boolean): ProducerTable {
-  if (!isBlank || !isHandedOver(record)) return new ProducerTable(record.epoch)
+export function firstProducers(record: QueueRecord, isPromoted: boolean): ProducerTable {
+  if (!isPromoted) return new ProducerTable(record.epoch)
   const producers = new ProducerTable(FIRST_EPOCH)
   producers.promote(FIRST_EPOCH, 0)
   return producers

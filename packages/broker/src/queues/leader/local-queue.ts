@@ -103,6 +103,8 @@ export interface QueueOrigin {
   readonly recovered?: RecoveredQueue | undefined
   readonly replica?: Replica | undefined
   readonly dormant?: DormantQueue
+  /** This node was a mirror that had received nothing. */
+  readonly isPromoted?: boolean
 }
 
 /** The time from the opening of a replicated queue until its mirrors have caught up (`ReplicaVisits`). */
@@ -159,7 +161,7 @@ export class LocalQueue {
 
   constructor(handle: HandleOf<LocalQueue>, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
     const { record } = handle
-    const { recovered, replica, dormant } = origin
+    const { recovered, replica, dormant, isPromoted = false } = origin
     this.handle = handle
     handle.queue = this
     this.openedAtMs = dependencies.clock.nowMs()
@@ -179,8 +181,7 @@ export class LocalQueue {
     this.admission = new Admission<LocalQueue>(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
-    const isBlank = (recovered ?? dormant) === undefined
-    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, firstProducers(record, isBlank))
+    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, firstProducers(record, isPromoted))
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     if (dormant !== undefined) this.notes.recover(dormant.notes())
     const { producers, formerMembers } = dormant?.replication ?? {}

@@ -90,6 +90,8 @@ export class QueueRoles {
   #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
   #spent = 0
+  /** The queues of `#isPromotedBlank`, until they open. */
+  readonly #promotedBlank = new Set<QueueUid>()
   /** The last slice has ended by waking a dormant queue while many others wait for their mirrors. */
   #awaitsVisits = false
   readonly #sweeps: QueueSweeps
@@ -210,6 +212,7 @@ export class QueueRoles {
     }
 
     this.openIfWaiting(record.uid)
+    if (this.#isPromotedBlank(record, before)) this.#promotedBlank.add(record.uid)
     const needsNoOpening = local.find(record.uid) !== undefined || dormant.canFollow(record) || this.isIdle(record)
     const opens = leadership.covers(record) && !isStream(record) && !needsNoOpening
     if (opens && this.#spent >= turn.sliceMessages) {
@@ -218,6 +221,13 @@ export class QueueRoles {
     }
     if (opens) this.#spend(record.uid)
     this.#update(record, false, before)
+  }
+
+  /** Whether this node takes a replicated queue over as an in-sync mirror that the leader has not contacted yet. */
+  #isPromotedBlank(record: QueueRecord, before: QueueRecord): boolean {
+    const { nodeId, leadership, mirrors } = this.#parts
+    const isPromoted = leadership.covers(record) && before.leader !== nodeId && before.syncSet.includes(nodeId)
+    return isPromoted && record.mirrors.length > 0 && !isStream(record) && mirrors.replica(record.uid) === undefined
   }
 
   #spend(uid: QueueUid): void {
@@ -308,8 +318,9 @@ export class QueueRoles {
     const claimed = unclaimed.claim(record.uid)
     const recovered = claimed && takeOverStandby(record, claimed, metadata.current.sites.lastChange, messageLog)
     const replica = mirrors.release(record.uid)
-    const handle = replica === undefined ? dormant.begin(record, recovered) : undefined
-    return handle ?? handleOf(local.open(record, recovered, replica))
+    const isPromoted = this.#promotedBlank.delete(record.uid) && (recovered ?? replica) === undefined
+    const handle = replica === undefined && !isPromoted ? dormant.begin(record, recovered) : undefined
+    return handle ?? handleOf(local.open(record, recovered, replica, isPromoted))
   }
 
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */

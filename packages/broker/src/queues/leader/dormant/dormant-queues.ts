@@ -26,7 +26,6 @@ import type { FormerMembers } from '../../mirror/former-members.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
 import type { PeerLateness } from '../../mirror/slow-peers/peer-lateness.ts'
 import { DormantQueue } from '../dormant-queue.ts'
-import { isHandedOver } from '../inheritance.ts'
 import { handleOf, LocalHandle, type WakePurpose } from '../local-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { LocalQueues } from '../local-queues.ts'
@@ -134,8 +133,7 @@ export class DormantQueues {
     if (!this.#applies(record) || (recovered !== undefined && this.#options.mayBeClaimed(record))) return undefined
 
     // The mirrors of a new queue are in its sync set from the start, so their sessions must not wait for a visit.
-    const isNew = (record.mirrors.length > 0 && record.epochs.length === 0) || isHandedOver(record)
-    if (isNew && recovered === undefined) return undefined
+    if (record.mirrors.length > 0 && record.epochs.length === 0 && recovered === undefined) return undefined
     if (mayOweTokens(record)) return undefined
 
     const dormant =
