@@ -18,6 +18,7 @@ import {
   u64,
   type WireRecord,
 } from '../../../../../test-support/wire-records.ts'
+import type { DeferredParts } from '../../../../confirm-parts.ts'
 import { AdmittedTargets } from '../../../leader/local-publisher.ts'
 import * as wire from '../../../records/wire/peer-codec.ts'
 import type { PeerConsumer } from './peer-consumer.ts'
@@ -93,7 +94,7 @@ function serve() {
   })
   const served = {
     hasProducer: () => false,
-    forward: (uids) => events.push(`forward to ${uids}`),
+    forward: (uids) => void events.push(`forward to ${uids}`),
     claims: {
       answer: (_uid, epoch) => (epoch === 1 ? [] : undefined),
       sessionEnded: (_queue, node, indexes) => events.push(`${node} held ${indexes}`),
@@ -366,6 +367,23 @@ test('a publish without a confirm is enqueued although its node has a producer (
   receive(publish(0, Q))
 
   expect(take()).toEqual(['m'])
+})
+
+test('a forwarded publish stops its peer at a shut gate, and is answered once it has arrived (PEERSERVER-7)', () => {
+  const { server, served, sent } = serve()
+  const gate = new FlowGate()
+  gate.shut()
+  let waiting: DeferredParts
+  served.forward = (_uids, message, tracker) => {
+    waiting = message.mayWait && tracker.deferred
+    waiting.expect(0, 1)
+    return gate
+  }
+  server.publish(...placed(publish(1, MOVED)), true)
+  expect(sent()).toEqual([record(wire.KIND_FLOW, u8(1))])
+
+  waiting.partDone(0)
+  expect(sent()).toEqual([settled(false)])
 })
 
 test('a publish whose parts fail in different turns is nacked once', () => {

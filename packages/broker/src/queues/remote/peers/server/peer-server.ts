@@ -43,7 +43,7 @@ import {
 import { decodeInitiator } from '@warren/model'
 import { SettleRanges } from '@warren/queue'
 import type { FlowGate, GateWaiter } from '@warren/resources'
-import { type ConfirmParts, failPart, type PartFailure, SinglePublish } from '../../../../confirm-parts.ts'
+import { type ConfirmParts, DeferredParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
 import type { CancelReason, Claim, GotMessage, QueueError } from '../../../../queue-operations.ts'
 import type { CommitQueue } from '../../../leader/commit-queue.ts'
 import type { LocalConsumer } from '../../../leader/consumer-registry.ts'
@@ -113,8 +113,8 @@ export interface ServedQueues {
   localHandle(uid: QueueUid): LocalHandle | undefined
   isKnown(uid: QueueUid): boolean
   isSealed(uid: QueueUid): boolean
-  /** Publishes the message to these known queues, as a publish of this node. */
-  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): void
+  /** Publishes the message to these known queues, as `MessageDispatcher.publish` does for a client. */
+  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): FlowGate | undefined
   /** Whether the running incarnation of the node has published to the queue through a `ResendBuffer`. */
   hasProducer(queue: LocalQueue, node: NodeId): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
@@ -276,18 +276,25 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const parts = this.#publisher.publishTo(targets, message)
     if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure, message)
     else if (isAnswered) this.#parts.await(this, sequence, parts, moved === undefined ? 0 : 1)
-    if (moved !== undefined) this.#forward(moved, message, failure === undefined ? sequence : 0)
+    const gate = moved && this.#forward(moved, message, failure === undefined ? sequence : 0)
     message.dropSource()
-    this.considerFlow()
+    this.considerFlow(gate)
     return failure === undefined ? 'accepted' : 'refused'
   }
 
   /** PEERSERVER-7. Unless `sequence` is 0, the outcome is one part of the publish. */
-  #forward(uids: readonly QueueUid[], message: MessageRef, sequence: number): void {
-    const settle = (_isSafe: boolean, failure?: PartFailure): void =>
-      failure === undefined ? this.partDone(sequence) : this.partFailed(sequence, failure)
-    message.mayWait = sequence === 0
-    this.#served.forward(uids, message, sequence === 0 ? undefined : new SinglePublish(settle))
+  #forward(uids: readonly QueueUid[], message: MessageRef, sequence: number): FlowGate | undefined {
+    message.mayWait = true
+    if (sequence === 0) return this.#served.forward(uids, message, undefined)
+
+    // The message may wait for an unavailable leader, and is answered only when it has arrived.
+    const parts = new DeferredParts()
+    const gate = this.#served.forward(uids, message, parts)
+    const settle = (): void =>
+      parts.failure === undefined ? this.partDone(sequence) : this.partFailed(sequence, parts.failure)
+    if (parts.isSettled) settle()
+    else parts.onSettled = settle
+    return gate
   }
 
   /** REPLAY-4. Answers a publish that an earlier session has handled, without enqueuing it again. */

@@ -14,7 +14,7 @@ export class PublishParts {
     const count = parts.count + otherCount
     if (count > 1) this.#left.set(sequence, count)
     if (count === 0) tracker.partDone(sequence)
-    else parts.reportTo(tracker, sequence)
+    else if (count > otherCount) parts.reportTo(tracker, sequence)
   }
 
   /** Hot. Returns true if this was the last part and none has failed. */
