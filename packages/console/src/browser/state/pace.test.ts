@@ -19,6 +19,10 @@ test('the second sample is taken after a second, unless the node responds slowly
   expect(pauseMs({ ...first, tookMs: 1_200 })).toBe(10_000)
 })
 
+test('with refresh off, the second sample is also taken after a slow response', () => {
+  expect(pauseMs({ intervalMs: undefined, tookMs: 1_200, failures: 0, needsSecondSample: true })).toBe(1_000)
+})
+
 test('an unknown rate is found in any row of a page', () => {
   const known = { policy: null, arguments: { rate: null }, message_stats: { ack_details: { rate: 0 } } }
   expect(hasUnknownRate({ items: [known] })).toBe(false)

@@ -19,9 +19,9 @@ export interface Poll {
 export function pauseMs({ intervalMs, tookMs, failures, needsSecondSample }: Poll): number | undefined {
   if (failures > 0) return RETRY_MS[Math.min(failures, RETRY_MS.length) - 1]
   // The second sample completes the page, so it is also taken if automatic refresh is off.
-  if (needsSecondSample === true && tookMs <= SLOW_MS) return SECOND_SAMPLE_MS
-  if (intervalMs === undefined) return undefined
-  return tookMs > SLOW_MS ? intervalMs * 2 : intervalMs
+  if (intervalMs === undefined) return needsSecondSample === true ? SECOND_SAMPLE_MS : undefined
+  if (tookMs > SLOW_MS) return intervalMs * 2
+  return needsSecondSample === true ? SECOND_SAMPLE_MS : intervalMs
 }
 
 /** Whether an API response has a rate of null, at any depth. */
