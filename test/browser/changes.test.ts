@@ -23,7 +23,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('link', { name: 'History of this queue' }).click()
     await expect.poll(() => rows().count(), PATIENT).toBe(2)
     expect(await rows().first().innerText()).toMatch(/delete queue.*orders.*2.*guest.*127\.0\.0\.1/s)
-    expect(tour.complaints.splice(0).filter((text) => !text.includes('404'))).toEqual([])
+    expect(tour.complaints.splice(0).filter((text) => !text.includes('status of 404'))).toEqual([])
   })
 
   test('the history is filtered by object, user, action and time', async () => {

@@ -63,8 +63,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     expect(await console.api('GET', 'queues/shop/orders.eu')).toMatchObject({ type: 'quorum' })
     expect(await console.api('GET', 'parameters/shovel/shop/to-archive')).toMatchObject({ name: 'to-archive' })
-    await visited.page.context().clearCookies()
     await visited.page.goto('about:blank')
+    await visited.page.context().clearCookies()
     await signIn(visited.page, console.bases[0] ?? '', { user: 'ops', password: 'ops-secret', hash: '#/definitions' })
   })
 

@@ -59,7 +59,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.publish('growing', numbered(400))
     await tour.agree('Save queue', 'growing')
     await shows(/^405 messages of queue 'growing' .* will be lost/)
-    expect(tour.complaints.splice(0).join()).toContain('409')
+    expect(tour.complaints.splice(0).join()).toContain('status of 409')
     expect(await tour.queue('growing')).toMatchObject({ messages_ready: 415 })
     await tour.agree('Save queue', 'growing')
     await closed()

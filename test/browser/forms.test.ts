@@ -10,6 +10,11 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   const tour = new ConsoleTour(1)
   const api = (method: string, path: string, body?: object) => tour.console.api(method, path, body)
   const field = (label: string) => tour.form.getByLabel(label, { exact: true })
+  /** Leaves the page first, because a field could otherwise resolve to the previous form. */
+  const openForm = async (parts: readonly string[], query: string) => {
+    await tour.leave()
+    await tour.open(parts, query)
+  }
   const submit = () => tour.form.locator('button[type=submit]').click()
   const save = async () => {
     await submit()
@@ -58,7 +63,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
     test('adding topic permissions that exist shows them', async () => {
       await api('PUT', 'topic-permissions/%2F/amy', { exchange: 'amq.topic', write: '^w', read: '^r' })
-      await tour.open(['users', 'amy'], 'form=topic')
+      await openForm(['users', 'amy'], 'form=topic')
       await tour.page.reload()
       expect(await field('Write routing keys').inputValue()).toBe('^w')
       await field('Topic exchange').fill('other')
@@ -66,7 +71,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     })
 
     test('a new exchange drops the arguments of the type that was chosen before', async () => {
-      await tour.open(['exchanges'], 'form=add')
+      await openForm(['exchanges'], 'form=add')
       await field('Name').fill('plain')
       await field('Type').selectOption('x-delayed-message')
       await field('Type').selectOption('fanout')
@@ -108,7 +113,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
 
   describe('an error is a sentence beside its field', () => {
     test('a permission pattern, while the API keeps RabbitMQ’s text', async () => {
-      await tour.open(['users', 'amy'], 'form=permit&of=shop')
+      await openForm(['users', 'amy'], 'form=permit&of=shop')
       await field('Write').fill('^(a')
       expect(await refusal('Write')).toMatch(/^'\^\(a' is not a valid regular expression: /)
       await expect(api('PUT', 'permissions/shop/amy', patterns('^(a'))).rejects.toThrow(
@@ -117,7 +122,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     })
 
     test('a policy key, and a choice can be changed afterwards', async () => {
-      await tour.open(['policies'], 'form=add')
+      await openForm(['policies'], 'form=add')
       await field('Name').fill('wrong')
       await tour.addArgument('Mirror sync mode')
       await tour.form.getByText('ha-sync-mode requires ha-mode.').waitFor()
@@ -126,23 +131,23 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await tour.inspect('policy error')
       await field('Mirror sync mode').press('ArrowDown')
       expect(await field('Mirror sync mode').inputValue()).toBe('manual')
-      await tour.open(['queues'])
+      await tour.leave()
       tour.complaints.length = 0 // The preview is refused too.
     })
 
     test('a queue argument, a URI and a missing vhost', async () => {
-      await tour.open(['queues'], 'form=add')
+      await openForm(['queues'], 'form=add')
       await field('Name').fill('wrong')
       await tour.addArgument('Auto expire')
       await field('Auto expire').fill('0')
       expect(await refusal('Auto expire')).toBe('x-expires must be greater than 0.')
 
-      await tour.open(['federation-upstreams'], 'form=add')
+      await openForm(['federation-upstreams'], 'form=add')
       await field('Name').fill('wrong')
       await field('URI').fill('amqp://user:100%sure@localhost')
       expect(await refusal('URI')).toContain('Write % itself as %25.')
 
-      await tour.open(['limits'], 'form=add')
+      await openForm(['limits'], 'form=add')
       await field('Name').fill('nowhere')
       await field('Maximum').fill('1')
       expect(await refusal('Name')).toBe("The virtual host 'nowhere' does not exist.")
@@ -150,27 +155,27 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   })
 
   test('a form offers only the keys that its object accepts', async () => {
-    await tour.open(['policies'], 'form=add')
+    await openForm(['policies'], 'form=add')
     expect(await offered()).toContain('max-delivery-rate')
     await field('Apply to').selectOption('streams')
     expect(await offered()).not.toContain('max-delivery-rate')
-    await tour.open(['policies'], 'kind=operator&form=add')
+    await openForm(['policies'], 'kind=operator&form=add')
     expect(await offered()).toContain('max-length')
     expect(await offered()).not.toMatch(/ha-mode|dead-letter-exchange/)
-    await tour.open(['queues'], 'form=add')
+    await openForm(['queues'], 'form=add')
     await field('Type').selectOption('quorum')
     expect(await offered()).toContain('x-delivery-limit')
     expect(await offered()).not.toContain('x-max-priority')
   })
 
   test('spaces around a new name or a number are ignored', async () => {
-    await tour.open(['users'], 'form=add')
+    await openForm(['users'], 'form=add')
     await field('Name').pressSequentially(' bo b ')
     await field('New password').fill(' secret ')
     await save()
     expect(await api('GET', 'users/bo%20b')).toMatchObject({ name: 'bo b' })
 
-    await tour.open(['streams'], 'form=add')
+    await openForm(['streams'], 'form=add')
     await field('Name').fill('events')
     await field('Partitions').fill('2 ')
     await save()
@@ -182,10 +187,10 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const uri = `${tour.console.cluster.node(1).uri}/shop`
     const connection = await connect(uri)
     const closed = new Promise((resolve) => connection.on('error', () => undefined).on('close', resolve))
-    await tour.open(['queues'], 'vhost=shop&form=add')
+    await openForm(['queues'], 'vhost=shop&form=add')
     await field('Name').fill('at-limit')
     await save()
-    await tour.open(['connections'])
+    await tour.leave()
     await api('DELETE', 'queues/shop/at-limit')
     await expect(connect(uri), 'clients are still limited').rejects.toThrow()
 
@@ -200,14 +205,12 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await dialog.getByRole('button', { name: 'Close connection' }).click()
     expect((await closed).message).toContain('Wartung für 東京')
     await dialog.waitFor({ state: 'detached' })
-    await tour.open(['queues'])
-    tour.complaints.length = 0 // The page may have polled the closed connection.
   })
 
   describe('as another user', () => {
     const become = async (user: string, hash: string) => {
-      await tour.page.context().clearCookies()
       await tour.page.goto('about:blank')
+      await tour.page.context().clearCookies()
       await signIn(tour.page, tour.base, { user, password: 'secret', hash })
     }
 

@@ -216,6 +216,6 @@ describe.runIf(chromiumPath() !== undefined)('at 1366 pixels', () => {
     await form.getByRole('alert').waitFor()
     expect(await form.getByText('Published').count()).toBe(0)
     await page.goto('about:blank')
-    expect(tour.complaints.splice(0)).toEqual([expect.stringContaining('400')])
+    expect(tour.complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
   })
 })

@@ -149,7 +149,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   })
 
   test.each([...LISTS, 'jobs', 'feature-flags'])('the list of %s asks for its columns only', async (list) => {
-    await tour.open(['nowhere'])
+    await tour.leave()
     const asked = tour.page.waitForRequest((request) => new URL(request.url()).pathname === `/api/${list}`)
     await tour.open([list])
     expect(new URL((await asked).url()).searchParams.get('columns')).toMatch(/\w/)
@@ -159,7 +159,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page, console } = tour
     const client = await connect(console.cluster.node(1).uri)
     onTestFinished(async () => {
-      await tour.open(['nowhere']) // Otherwise the page keeps polling the deleted object.
+      await tour.leave()
       await client.close()
     })
     const { name } = ((await console.api('GET', 'connections')) as readonly { readonly name: string }[])[0] ?? {

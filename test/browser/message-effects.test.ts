@@ -44,7 +44,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.agree('Purge 2 queues', '2')
     await dialog().getByText('The effects have changed').waitFor()
     await dialog().getByText('In total, 3 messages will be lost.').waitFor()
-    expect(tour.complaints.splice(0).join()).toContain('409')
+    expect(tour.complaints.splice(0).join()).toContain('status of 409')
     expect(await dialog().getByRole('button', { name: 'Purge 2 queues' }).isDisabled()).toBe(true)
     await tour.inspect('effects-changed')
     await tour.holds('pair-a', [])

@@ -104,8 +104,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const named = address
       .replace('{node}', encodeURIComponent(console.cluster.node(1).name))
       .replace('{client}', encodeURIComponent(client))
-    await page.goto(`${base}#/nowhere`)
-    await page.getByText('Page not found.').waitFor()
+    await tour.leave()
     await page.goto(`${base}#/${named}`)
     await page.getByRole('heading', { level: 1, name: heading }).waitFor()
   }
@@ -186,8 +185,8 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
     await tour.inspect('above keys')
     await page.keyboard.press('Escape')
-    await page.context().clearCookies()
     await page.goto('about:blank')
+    await page.context().clearCookies()
     await page.goto(tour.base)
     await page.getByRole('button', { name: 'Sign in' }).waitFor()
     await tour.inspect('above sign-in')

@@ -46,6 +46,6 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .waitFor({ state: 'detached', ...LATE })
     // The other nodes marked this node down, so it refuses requests while its application restarts.
     await page.goto('about:blank')
-    expect(tour.complaints.splice(0).filter((complaint) => !complaint.includes('503'))).toEqual([])
+    expect(tour.complaints.splice(0).filter((complaint) => !complaint.includes('status of 503'))).toEqual([])
   })
 })

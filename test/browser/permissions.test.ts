@@ -62,8 +62,9 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       expect(await read()).toEqual(texts)
       return true
     })
-  /** The browser logs each refusal. */
-  const forgiveRefusals = (): void => {
+  /** The browser logs each refusal, and the page repeats a refused request until it is left. */
+  const forgiveRefusals = async (): Promise<void> => {
+    await tour.page.goto('about:blank')
     expect(tour.complaints.splice(0).filter((complaint) => !/status of 40[01]/.test(complaint))).toEqual([])
   }
 
@@ -113,7 +114,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await tour.open(['queues', '/', 'foreign'], 'tab=messages')
       await page.getByText("You need the read permission on queue 'foreign' in vhost '/'.").waitFor()
       expect(await buttons()).toEqual([])
-      forgiveRefusals()
+      await forgiveRefusals()
     },
   )
 
@@ -168,7 +169,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await shows(numbers, ['2', '2', '1'])
     await become('management', '#/?vhost=other')
     await page.getByText("You have no permissions in the virtual host 'other'.").waitFor()
-    forgiveRefusals()
+    await forgiveRefusals()
   })
 
   test('a forbidden page names the required tag, and the error does not carry over to the next page', async () => {
@@ -180,7 +181,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues'])
     await page.getByRole('link', { name: 'foreign' }).waitFor()
     expect(await page.getByText('tag is required').count()).toBe(0)
-    forgiveRefusals()
+    await forgiveRefusals()
   })
 
   test('a bulk action reports each result and keeps the failed rows selected', async () => {
@@ -202,7 +203,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     ).toBe(true)
     await tour.holds(QUEUE, [])
     await tour.holds('foreign', ['one'])
-    forgiveRefusals()
+    await forgiveRefusals()
   })
 
   test('a user without the monitoring tag sees only the resource, node and start of an alarm', async () => {
@@ -240,6 +241,6 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       await page.getByText(word).waitFor()
       expect(await page.getByLabel('Username').inputValue()).toBe(user)
     }
-    forgiveRefusals()
+    await forgiveRefusals()
   })
 })

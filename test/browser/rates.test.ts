@@ -26,7 +26,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
   async function channelOf(name: string): Promise<ConfirmChannel> {
     const client = await connect(tour.console.cluster.node(1).uri, { clientProperties: { connection_name: name } })
     onTestFinished(async () => {
-      await tour.open(['policies']) // Otherwise the page keeps polling the deleted object.
+      await tour.leave()
       await client.close()
     })
     return client.createConfirmChannel()

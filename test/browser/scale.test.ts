@@ -41,7 +41,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await tour.open(['queues', '/', 'million'], 'tab=messages&order=desc')
     await page.getByText('50 of 1,000,000 messages').waitFor()
     await needle.waitFor()
-    await tour.open(['nowhere'])
+    await tour.leave()
     await channel.deleteQueue('million')
   })
 

@@ -107,8 +107,8 @@ management.oauth_disable_basic_auth = false
     await console.api('PUT', `permissions/shop/${name}`, ALL)
   }
   async function signOut(): Promise<void> {
-    await visited.page.context().clearCookies()
     await visited.page.goto('about:blank')
+    await visited.page.context().clearCookies()
   }
   async function become(user: string, hash: string, password = user === 'guest' ? 'guest' : PASSWORD): Promise<void> {
     await signOut()

@@ -62,7 +62,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     ]
     const turned: string[] = []
     for (const place of places) {
-      await tour.open(['nowhere'])
+      await tour.leave()
       await page.goto(`${tour.base}#/${place}`)
       await page.getByRole('main').getByText('U+202E').filter({ visible: true }).first().waitFor()
       await tour.inspect(`names ${place.replaceAll(part, 'NAME')}`)
@@ -96,6 +96,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       const queues = (await console.api('GET', 'queues/%2F?columns=node')) as readonly { readonly node: string }[]
       return new Set(queues.map(({ node }) => node)).size === 3
     })
+    await form.waitFor({ state: 'detached' })
     await page.getByRole('link', { name: 'Rename' }).click()
     await form.getByLabel('Name', { exact: true }).fill(AWKWARD)
     await form.getByRole('button', { name: 'Save name' }).click()
@@ -107,7 +108,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const enabled = page.waitForResponse(/feature-flags\/all\/enable$/)
     await page.getByRole('dialog').getByRole('button', { name: 'Enable' }).click()
     expect((await enabled).ok()).toBe(true)
-    expect(await page.title()).toContain(AWKWARD)
+    await expect.poll(() => page.title()).toContain(AWKWARD)
   })
 
   test('a feature flag is enabled after a confirmation', async () => {
@@ -115,7 +116,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     // A new cluster has all flags enabled, so the list is mocked until the confirmation.
     const list = /api\/feature-flags\?/
     await page.route(list, (route) => route.fulfill({ json: [{ name: 'quorum_queue', desc: '', state: 'disabled' }] }))
-    await tour.open(['queues'])
+    await tour.leave()
     await tour.open(['feature-flags'])
     await page.getByRole('button', { name: 'Enable', exact: true }).click()
     await page.getByRole('dialog').getByText('Enable quorum_queue?').waitFor()
@@ -189,7 +190,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page, console } = tour
     await console.api('PUT', 'vhosts/fresh', {})
     onTestFinished(async () => {
-      await tour.open(['queues']) // Otherwise the page keeps polling the deleted object.
+      await tour.leave()
       await console.api('DELETE', 'vhosts/fresh')
     })
     const release = await holdRepeatedRequests(page)

@@ -1,6 +1,6 @@
 // Monitoring a cluster: clients, alarms, limits, colours and upgrades.
 import { zstdCompressSync } from 'node:zlib'
-import { chromiumPath, signIn, type Visit, visit } from '@warren/testkit/browser'
+import { chromiumPath, leavePage, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
 import { type ChannelModel, connect } from 'amqplib'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
@@ -107,6 +107,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .getByRole('table', { name: 'Publishers' })
       .getByRole('row', { name: /^shop .* guest default line .* amqplib [\d.]+$/ })
       .waitFor()
+    await leavePage(page, base)
     await channel?.deleteQueue('line')
     await channel?.close()
     expect(visited.complaints).toEqual([])
@@ -165,6 +166,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .first()
       .click()
     await page.getByText('Session ID').waitFor()
+    await leavePage(page, base)
     await Promise.all([other.close(), client.send('DISCONNECT').closed()])
   })
 
@@ -205,7 +207,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     const { page } = visited
     await page.goto(`${base}#/queues?name=mail`)
     await page.getByRole('button', { name: 'Ready' }).click()
-    expect(page.url()).toContain('sort=-messages_ready')
+    await expect.poll(() => page.url()).toContain('sort=-messages_ready')
     await page.reload()
     const ready = page.getByRole('columnheader', { name: 'Ready' })
     await ready.waitFor()
@@ -237,7 +239,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await page.getByLabel('Colour', { exact: true }).selectOption('red')
     await page.getByRole('button', { name: 'Save colour' }).click()
     await page.locator('.frame.coloured').waitFor()
-    expect(await page.title()).toMatch(/^🟥 Cluster · /)
+    await expect.poll(() => page.title()).toMatch(/^🟥 Cluster · /)
     await page.goto(`${base}#/cluster?form=colour`)
     await page.getByLabel('Colour', { exact: true }).selectOption('')
     await page.getByRole('button', { name: 'Save colour' }).click()
@@ -281,7 +283,7 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
       .first()
       .click()
     expect(await page.getByRole('complementary').getByLabel('Name', { exact: true }).inputValue()).toBe('lost')
-    await page.unroute('**/api/cluster')
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
   })
 
   test('damaged messages are listed on their queue’s page until the records are cleared', async () => {
@@ -336,6 +338,6 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await answered()
     await answered()
     expect(loads).toBe(1)
-    await page.unroute('**/api/**')
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
   })
 })

@@ -2,7 +2,7 @@
  * One signed-in browser for all tests of a file. A test fails on a browser error or a layout or accessibility fault.
  */
 import { execFileSync } from 'node:child_process'
-import { signIn, type Visit, visit } from '@warren/testkit/browser'
+import { leavePage, signIn, type Visit, visit } from '@warren/testkit/browser'
 import { until } from '@warren/testkit/nodes'
 import type { Locator, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, expect } from 'vitest'
@@ -63,6 +63,11 @@ export class ConsoleTour {
   /** `parts` are unencoded; `query` is already encoded. */
   async open(parts: readonly string[], query = ''): Promise<void> {
     await this.page.goto(`${this.base}#/${parts.map(encodeURIComponent).join('/')}${query === '' ? '' : `?${query}`}`)
+  }
+
+  /** Call it before deleting an object that the page shows, or opening a form that resembles the open one. */
+  leave(): Promise<void> {
+    return leavePage(this.page, this.base)
   }
 
   async inspect(name: string): Promise<void> {

@@ -52,7 +52,8 @@ export async function visit(base: string, { width = 1440, height = 900, isDark =
   const complaints: string[] = []
   page.on('pageerror', (error) => complaints.push(error.stack ?? error.message))
   page.on('console', (message) => {
-    if (message.type() === 'error') complaints.push(message.text())
+    // The text for a failed request has only its status. The location is the request's URL.
+    if (message.type() === 'error') complaints.push(`${message.text()} at ${message.location().url}`)
   })
   page.on('request', (request) => {
     const url = request.url()
@@ -75,4 +76,10 @@ export async function signIn(
   await page.getByLabel('Password').fill(password)
   await page.getByRole('button', { name: 'Sign in', exact: true }).click()
   await page.getByRole('main').waitFor()
+}
+
+/** Waits until the console has removed its page and ended that page's polls. `page.goto` can return before that. */
+export async function leavePage(page: Page, base: string): Promise<void> {
+  await page.goto(`${base}#/nowhere`)
+  await page.getByText('Page not found.').waitFor()
 }
