@@ -10,7 +10,7 @@ import { watchPage } from '../state/address-bar.ts'
 import { callApi } from '../state/api.ts'
 import { clusterName } from '../state/cluster.ts'
 import { dryRun, isGrave, sendConfirmed } from '../state/effects.ts'
-import { refreshAll } from '../state/live.ts'
+import { withPollsPaused } from '../state/live.ts'
 import type { ApiRequest } from '../text/shell.ts'
 import { visibleText } from '../text/visible-text.ts'
 import { attempted, canRun, checked, effectLines, firstState, type Step, type StepState } from './confirmation-steps.ts'
@@ -65,11 +65,12 @@ export async function submitChecked(
   const isSamePage = watchPage()
   let effects = await dryRun(request)
   if (effects.harmless && question.isAlwaysAsked !== true) {
-    const attempt = await sendConfirmed(request, effects)
-    if (attempt.kind === 'done') {
-      await after(attempt.answer)
-      return
-    }
+    const attempt = await withPollsPaused(async () => {
+      const sent = await sendConfirmed(request, effects)
+      if (sent.kind === 'done') await after(sent.answer)
+      return sent
+    })
+    if (attempt.kind === 'done') return
     effects = attempt.effects
   }
   if (isSamePage()) confirmAction({ ...question, steps: [{ name: question.button, request, effects, after }] })
@@ -131,8 +132,7 @@ function Dialog(confirmed: Confirmation & { readonly id: number }): JSX.Element 
     addEventListener('hashchange', close)
     return () => removeEventListener('hashchange', close)
   }, [isBusy])
-  const run = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
+  const run = async (): Promise<void> => {
     setBusy(true)
     const isSamePage = watchPage()
     const left = await runAll()
@@ -143,8 +143,11 @@ function Dialog(confirmed: Confirmation & { readonly id: number }): JSX.Element 
       if (left.length === 0) onSuccess?.()
       onDone?.(left.map(({ step }) => step.name))
     }
-    setTimeout(refreshAll) // Deferred, so that a deleted object's page is no longer shown.
     if (left.length === 0) close()
+  }
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault()
+    void withPollsPaused(run)
   }
 
   const isMany = steps.length > 1
@@ -163,7 +166,7 @@ function Dialog(confirmed: Confirmation & { readonly id: number }): JSX.Element 
   const pending = states.filter(isChecking ? ({ status }) => status === 'checking' : ({ status }) => status === 'ready')
   return (
     <dialog ref={dialog} aria-labelledby="question" onClose={close}>
-      <form class="form" onSubmit={(event) => void run(event)}>
+      <form class="form" onSubmit={submit}>
         <h2 id="question">
           <Name text={title} />
         </h2>

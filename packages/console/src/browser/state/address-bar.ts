@@ -13,9 +13,12 @@ export function go(hash: string): void {
   address.value = parseAddress(hash) // The hashchange event is asynchronous.
 }
 
-/** Returns a test of whether the page that is shown now is still shown. Query parameters may change. */
-export function watchPage(): () => boolean {
-  const page = (): string => hashOf(parseAddress(location.hash).path)
+/** Returns a test of whether the page that is shown now is still shown. Of the query, only `parameters` count. */
+export function watchPage(...parameters: readonly string[]): () => boolean {
+  const page = (): string => {
+    const { path, query } = parseAddress(location.hash)
+    return JSON.stringify([path, parameters.map((name) => query[name])])
+  }
   const began = page()
   return () => page() === began
 }

@@ -1,6 +1,6 @@
 /** Polls the API while the page is visible. */
 import { effect, signal } from '@preact/signals'
-import { useEffect, useState } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 import { ApiError, callApi } from './api.ts'
 import { hasUnknownRate, pauseMs } from './pace.ts'
 import { isOver } from './session.ts'
@@ -19,6 +19,7 @@ const NOTHING = { value: undefined, path: '', error: undefined } as const
 /** The path that tells whether other responses are complete. A cached answer could be older than they are. */
 export const AVAILABILITY_PATH = 'api/availability'
 const changes = signal(0)
+const watches = new Set<Pick<Watch<unknown>, 'pause' | 'resume'>>()
 /** When the last response arrived, and whether the node has stopped responding. */
 export const lastResponse = signal<{ readonly atMs: number; readonly isLost: boolean }>({
   atMs: Date.now(),
@@ -30,10 +31,29 @@ export function refreshAll(): void {
   changes.value += 1
 }
 
+/**
+ * Runs a change that may remove the object of the open page, and then refreshes. The present watches send nothing
+ * meanwhile, because the node would report the object as missing. A page that is opened during the change loads normally.
+ */
+export async function withPollsPaused<Result>(change: () => Promise<Result>): Promise<Result> {
+  const paused = [...watches]
+  for (const watch of paused) watch.pause()
+  try {
+    return await change()
+  } finally {
+    // Preact renders in a microtask, so a navigation by `change` has ended the old page's watches before this timer.
+    setTimeout(() => {
+      for (const watch of paused) watch.resume()
+      refreshAll()
+    })
+  }
+}
+
 /** Keeps the previous value until the response for a new `path` arrives. An undefined path sends no request. */
 export function useLive<Value>(path: string | undefined, isLive = true): Live<Value> {
   const [live, setLive] = useState<Live<Value>>(NOTHING)
-  useEffect(() => {
+  // A layout effect ends the watch when its page is removed. The cleanup of `useEffect` runs only after the next paint.
+  useLayoutEffect(() => {
     if (path === undefined) return undefined
     const watch = new Watch<Value>(path, isLive, setLive)
     return () => watch.end()
@@ -45,14 +65,16 @@ class Watch<Value> {
   readonly #path: string
   readonly #isLive: boolean
   readonly #tell: (change: (before: Live<Value>) => Live<Value>) => void
-  readonly #abort = new AbortController()
   readonly #stop: () => void
   #timer: ReturnType<typeof setTimeout> | undefined
-  #isAsking = false
+  /** Set while a request is in flight. */
+  #request: AbortController | undefined
+  /** The number of changes in progress that have paused this watch. */
+  #pauses = 0
   #isStale = false
   #failures = 0
-  #hasResponse = false
-  /** Only the first response sets this. Otherwise a list whose connections keep changing would be polled every second. */
+  #hasFirstSample = false
+  /** Only the first sample sets this. Otherwise a list whose connections keep changing would be polled every second. */
   #needsSecondSample = false
   /** The value of `changes` at the last request. */
   #observedChanges = changes.peek()
@@ -74,42 +96,64 @@ class Watch<Value> {
       unwatch()
       document.removeEventListener('visibilitychange', onVisibilityChange)
     }
+    watches.add(this)
   }
 
   end(): void {
+    watches.delete(this)
     this.#stop()
-    this.#abort.abort()
+    this.#cancel()
+  }
+
+  /** Also aborts the request in flight, which the change could overtake. */
+  pause(): void {
+    this.#pauses += 1
+    this.#cancel()
+  }
+
+  /** Polling continues with the next `refreshAll`. */
+  resume(): void {
+    this.#pauses -= 1
+  }
+
+  #cancel(): void {
+    this.#request?.abort()
+    this.#request = undefined
     clearTimeout(this.#timer)
+    this.#timer = undefined
   }
 
   /** Only one request is in flight. A refresh requested meanwhile runs after it. */
   #poll(): void {
-    if (this.#isAsking) this.#isStale = true
-    else if (!isOver.peek()) void this.#callApi()
+    if (this.#request !== undefined) this.#isStale = true
+    else if (this.#pauses === 0 && !isOver.peek()) void this.#callApi()
   }
 
   async #callApi(): Promise<void> {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    this.#isAsking = true
+    const request = new AbortController()
+    this.#request = request
     this.#isStale = false
     const startedMs = performance.now()
     try {
-      const value = await callApi<Value>(this.#path, { signal: this.#abort.signal, headers: this.#age() })
+      const value = await callApi<Value>(this.#path, { signal: request.signal, headers: this.#age() })
+      if (request.signal.aborted) return
       this.#failures = 0
-      this.#needsSecondSample = !this.#hasResponse && hasUnknownRate(value)
-      this.#hasResponse = true
+      this.#needsSecondSample = !this.#hasFirstSample && hasUnknownRate(value)
+      // A stale response is requested again at once, which is too soon for a second sample.
+      this.#hasFirstSample ||= !this.#isStale
       lastResponse.value = { atMs: Date.now(), isLost: false }
       this.#tell(() => ({ value, path: this.#path, error: undefined }))
     } catch (error) {
-      if (this.#abort.signal.aborted) return
+      if (request.signal.aborted) return
       const failure = error instanceof ApiError ? error : new ApiError(0, String(error))
       const isLost = failure.status === 0 || (failure.status >= 500 && !failure.isPeerFailure)
       this.#failures = isLost ? this.#failures + 1 : 0
       lastResponse.value = { ...lastResponse.peek(), isLost }
       this.#tell((before) => ({ ...(failure.status === 404 ? NOTHING : before), error: failure }))
     }
-    this.#isAsking = false
+    this.#request = undefined
     this.#rest(performance.now() - startedMs)
   }
 

@@ -34,7 +34,7 @@ interface FormProps {
   readonly confirmation?: (() => Question | undefined | Promise<Question | undefined>) | undefined
   /** Called whenever the button is pressed, before any request. */
   readonly onSubmit?: () => void
-  /** Default: closes the form. */
+  /** Default: closes the form. It is skipped if the user has closed the form or opened another meanwhile. */
   readonly onDone?: (answer: unknown) => void
   readonly children: ComponentChildren
 }
@@ -58,9 +58,9 @@ export function Form({
   const vhost = usePageVhost()
   /** Sends the request, or leaves that to the confirmation dialog. */
   const begin = async (): Promise<void> => {
-    const isSamePage = watchPage()
+    const isStillOpen = watchPage('form', 'of')
     const finish = (answer: unknown): void => {
-      if (isSamePage()) onDone(answer)
+      if (isStillOpen()) onDone(answer)
       refreshAll()
     }
     const warning = await confirmation?.()
