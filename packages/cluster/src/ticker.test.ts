@@ -22,7 +22,7 @@ test('a node uses the shared tick only while it is alone', () => {
   const time = new ManualTime()
   const timers = {
     after: (delayMs, callback) => time.after(delayMs, callback),
-    onSharedTick: (_delayMs, callback) => time.after(250 - ((time.nowMs() - startMs) % 250), callback),
+    onSharedTick: (delayMs, callback) => time.after(delayMs || 250 - ((time.nowMs() - startMs) % 250), callback),
   }
   const startMs = time.nowMs()
   const ticks = []
@@ -31,16 +31,16 @@ test('a node uses the shared tick only while it is alone', () => {
   const ticker = new Ticker({ clock: time, timers, tickMs: 100, isAlone: () => isAlone, onTick })
   ticker.start()
   isAlone = true
-  time.advance(600)
+  time.advance(800)
   isAlone = false
-  time.advance(350)
+  time.advance(650)
 
   expect(ticks).toEqual([
     [100, 100],
     [250, 250],
-    [500, 250],
-    [750, 250],
-    [850, 100],
-    [950, 100],
+    [750, 500],
+    [1250, 500],
+    [1350, 100],
+    [1450, 100],
   ])
 })

@@ -12,12 +12,13 @@ const MOUNT = '/sys/fs/cgroup'
 
 /** Infinity if there is no limit, or no cgroup. */
 export function cgroupMemoryLimitBytes(read: ReadFile = readIfPresent): number {
+  const directoriesV1 = directoriesOf('memory', read)
   const files = [
     ...directoriesOf('', read).flatMap((directory) => [`${directory}/memory.max`, `${directory}/memory.high`]),
-    ...directoriesOf('memory', read).map((directory) => `${directory}/memory.limit_in_bytes`),
+    ...directoriesV1.map((directory) => `${directory}/memory.limit_in_bytes`),
   ]
   // With cgroup v1, only this field shows the limit of an ancestor that a container cannot see.
-  const inherited = directoriesOf('memory', read).map(
+  const inherited = directoriesV1.map(
     (directory) => /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`) ?? '')?.[1],
   )
   return lowest([...files.map((file) => read(file)), ...inherited].map(Number))
