@@ -122,7 +122,7 @@ test('a running node joins with its configured definitions, but not with a messa
   await expect(joinFirst(), 'an unacknowledged message').rejects.toThrow('would delete the data')
   channel.ack(message)
   await channel.assertQueue('own')
-  await expect(joinFirst(), 'an empty queue').rejects.toThrow('would delete the data')
+  await expect(joinFirst(), 'an empty queue').rejects.toThrow(/would delete the data.*because the definitions are not/s)
   await channel.deleteQueue('own')
   await connection.close()
 

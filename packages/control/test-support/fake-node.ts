@@ -74,8 +74,8 @@ export class FakeNode implements NodeControl {
   async forceReset(): Promise<void> {
     this.calls.push('forceReset')
   }
-  async hasOnlyConfiguredData() {
-    return false
+  async whyDataIsKept() {
+    return 'the definitions have changed'
   }
   async savedOnDisk() {
     return []

@@ -289,7 +289,7 @@ export interface AppControl {
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
   /** The messages that queues have recently discarded on this node, by queue and cause. */
   discards(wallMs: number): readonly Discards[]
-  /** For each queue that this node leads, and that has recently received only expired messages. */
+  /** The recent arrivals in each queue that this node leads, if all of them are expired messages. */
   expiredArrivals(wallMs: number): readonly ExpiredArrivals[]
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
@@ -369,8 +369,11 @@ export interface NodeControl {
   lastMetadata(): Promise<Metadata | undefined>
   /** The messages that wait in this node's files for republishing. Empty unless the application is stopped. */
   savedOnDisk(): Promise<readonly SavedOnDisk[]>
-  /** True if a standalone node has no message, and no durable object besides those of `load_definitions`. */
-  hasOnlyConfiguredData(): Promise<boolean>
+  /**
+   * Why a join must not discard this standalone node's data. Undefined if the node has no message, and no durable
+   * object besides those of `load_definitions`.
+   */
+  whyDataIsKept(): Promise<string | undefined>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */

@@ -43,8 +43,6 @@ export interface Identity {
   readonly founding?: StoredMembership['founding']
   /** The hash of the definitions after a start at which all of them came from the configuration (SEPARATE-4). */
   readonly configuredHash?: string | undefined
-  /** The hash of the files of `load_definitions` at that start. */
-  readonly configuredFileHash?: string | undefined
   /** The node that the last `join_cluster` named (SEPARATE-6). */
   readonly seed?: NodeName
   /** The name before the node last followed its host name. */

@@ -12,7 +12,12 @@ const DEFINITIONS = {
   users: [{ name: 'shop', password: 'secret', tags: [] }],
   permissions: [{ user: 'shop', vhost: '/', configure: '.*', write: '.*', read: '.*' }],
   policies: [{ vhost: '/', name: 'limit', pattern: '', definition: { 'max-length': 10 } }],
-  queues: ['b', 'a'].map((name) => ({ vhost: '/', name, durable: true })),
+  queues: [
+    { vhost: '/', name: 'b', durable: true },
+    { vhost: '/', name: 'a', durable: true, arguments: { 'x-queue-type': 'quorum' } },
+  ],
+  exchanges: [{ vhost: '/', name: 'e', type: 'topic', durable: true }],
+  bindings: [{ vhost: '/', source: 'e', destination: 'a', destination_type: 'queue', routing_key: '#' }],
 }
 
 /** Each call of the result starts the same node, with these contents of `load_definitions`, and stops it again. */
@@ -28,10 +33,20 @@ function mayJoinAfterStart() {
       settings: definitions && { load_definitions: file },
     })
     const hashes = definitionsHash.mock.calls.length
-    const mayJoin = await node.runtime.hasOnlyConfiguredData()
+    const mayJoin = (await node.runtime.whyDataIsKept()) === undefined
     await node.stop()
     return { mayJoin, hashes }
   }
+}
+
+async function configuredNode(more = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'warren-configured-'))
+  const file = join(folder, 'definitions.json')
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(file, JSON.stringify(DEFINITIONS))
+  const settings = { load_definitions: file, ...more }
+  const { runtime } = await bootNode({ directory: join(folder, 'data'), settings })
+  return { runtime, file }
 }
 
 test('a node with only its configured definitions may join after a restart, which does not hash them', async () => {
@@ -42,7 +57,7 @@ test('a node with only its configured definitions may join after a restart, whic
 
 test.each([
   ['load_definitions is removed', undefined],
-  ['the file no longer lists them', { ...DEFINITIONS, queues: [] }],
+  ['the file no longer lists them', { ...DEFINITIONS, queues: [], bindings: [] }],
 ])("imported definitions are the node's own once %s", async (_, later) => {
   const start = mayJoinAfterStart()
   await start(DEFINITIONS)
@@ -50,18 +65,43 @@ test.each([
   expect(await start({ users: [] })).toEqual({ mayJoin: false, hashes: 0 })
 })
 
-test.each(['running', 'stopped'])('a %s node may join only while the file has what it imported', async (state) => {
-  const folder = mkdtempSync(join(tmpdir(), 'warren-configured-'))
-  const file = join(folder, 'definitions.json')
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  writeFileSync(file, JSON.stringify(DEFINITIONS))
-  const { runtime } = await bootNode({ directory: join(folder, 'data'), settings: { load_definitions: file } })
-  if (state === 'stopped') await runtime.stopApp()
+test('a node that first started without load_definitions may join with its default user', async () => {
+  const start = mayJoinAfterStart()
+  await start(undefined)
+  expect((await start(DEFINITIONS)).mayJoin).toBe(true)
+})
 
-  writeFileSync(file, JSON.stringify({ ...DEFINITIONS, queues: [] }))
-  expect(await runtime.hasOnlyConfiguredData(), 'the file has shrunk').toBe(false)
+test.each(['running', 'stopped'])('a %s node may join only while the file has what it imported', async (state) => {
+  const { runtime, file } = await configuredNode()
+  if (state === 'stopped') await runtime.stopApp()
+  const reasonWith = (changes) => {
+    writeFileSync(file, JSON.stringify({ ...DEFINITIONS, ...changes }))
+    return runtime.whyDataIsKept()
+  }
+
+  const { queues, users, policies } = DEFINITIONS
+  expect(await reasonWith({ queues: queues.slice(1) }), 'a queue is gone').toContain("no longer has '/ b' in queues")
+  expect(await reasonWith({ policies: [{ ...policies[0], pattern: 'x' }] }), 'a changed policy').toContain('policies')
+  expect(await reasonWith({ users: [{ name: 'shop', tags: [] }] }), 'a password is gone').toContain("'shop' in users")
   rmSync(file)
-  expect(await runtime.hasOnlyConfiguredData(), 'the file is gone').toBe(false)
-  writeFileSync(file, JSON.stringify(DEFINITIONS))
-  expect(await runtime.hasOnlyConfiguredData(), 'the file is restored').toBe(true)
+  expect(await runtime.whyDataIsKept(), 'the file is gone').toContain('cannot be imported')
+  expect(await reasonWith({}), 'the file is restored').toBeUndefined()
+  const grown = [{ vhost: '/', name: 'c', durable: true }, ...queues]
+  expect(await reasonWith({ queues: grown }), 'the file has gained a queue').toBeUndefined()
+  expect(await reasonWith({ users: [{ ...users[0], password: 'new' }] }), 'a new password').toBeUndefined()
+})
+
+test('a node may not join after an operator has changed an imported password', async () => {
+  const { runtime } = await configuredNode()
+  const change = { kind: 'changePassword', name: 'shop', passwordHash: runtime.hashPassword('changed') }
+  expect((await runtime.app().propose(change)).ok).toBe(true)
+  expect(await runtime.whyDataIsKept()).toContain('not only those of an import')
+})
+
+test('a node may join although its credential validator would refuse the default user', async () => {
+  const { runtime } = await configuredNode({
+    'credential_validator.validation_backend': 'rabbit_credential_validator_min_password_length',
+    'credential_validator.min_length': 6,
+  })
+  expect(await runtime.whyDataIsKept()).toBeUndefined()
 })

@@ -30,8 +30,6 @@ interface LoadOptions {
   readonly log: Log
   /** Ends an import that waits for a quorum. */
   readonly signal: AbortSignal
-  /** Receives the hash of the files of `load_definitions`. */
-  readonly onRead?: (fileHash: string) => void
 }
 
 /** The queues and bindings have been skipped. Apply the topology again once `isWaiting` returns false. */
@@ -56,7 +54,6 @@ export async function applyConfiguredTopology(
   const { definitionsFile: path, skipsUnchangedDefinitions, targetClusterSize } = config
   if (path === undefined) return undefined
   const { files, hash: value } = await readDefinitions(path, log)
-  options.onRead?.(value)
   const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
   if (skipsUnchangedDefinitions && imported?.value === value) {
     log.info('definitions unchanged: import skipped', { path })
@@ -134,25 +131,16 @@ async function readDefinitions(
   log: Log,
   contents = readFileOrFolder(path),
 ): Promise<{ files: readonly DefinitionsFile[]; hash: string }> {
+  const hash = createHash('sha256')
   const files: DefinitionsFile[] = []
   for (const [file, bytes] of await contents) {
+    hash.update(bytes)
     const document = parseDefinitions(bytes)
     if (document.ok) files.push({ name: file, document: document.value })
     else if (file === path || file.endsWith('.json')) throw new Error(`${file}: ${document.error}`)
     else log.warn('file in the definitions folder skipped', { file, reason: document.error })
   }
-  return { files, hash: hashOf(await contents) }
-}
-
-/** The hash that `onRead` would receive now. */
-export async function readFileHash(path: string): Promise<string> {
-  return hashOf(await readFileOrFolder(path))
-}
-
-function hashOf(contents: FileContents): string {
-  const hash = createHash('sha256')
-  for (const bytes of contents.values()) hash.update(bytes)
-  return JSON.stringify(hash.digest('hex'))
+  return { files, hash: JSON.stringify(hash.digest('hex')) }
 }
 
 /** Like the rest of a start, the import waits for a quorum. */

@@ -69,10 +69,11 @@ import { discoverPeers } from '../membership/peer-discovery.ts'
 import { awaitedBy, membershipControl, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
+import { whyNotConfigured } from './configured-definitions.ts'
 import { definitionsHash } from './definitions-hash.ts'
 import { awaitGroup } from './group/await-group.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
-import { applyConfiguredTopology, type PendingDefinitions, readFileHash } from './load-definitions.ts'
+import { applyConfiguredTopology, type PendingDefinitions } from './load-definitions.ts'
 import { readPorts } from './read-ports.ts'
 import { EXIT_UNAVAILABLE } from './start-error.ts'
 import { logStartupComplete } from './startup-log.ts'
@@ -147,13 +148,11 @@ export class NodeRuntime implements NodeControl {
       wasAccepted: () => guard.wasAccepted,
       exit: () => options.onEnd(EXIT_UNAVAILABLE),
     })
-    const { definitionsFile } = options.config
     this.#ownData = new OwnData({
       ...readPorts(options.log),
       disk: options.disk,
       identity: this.#identity,
-      hasDefinitionsFile: definitionsFile !== undefined,
-      readFileHash: definitionsFile === undefined ? undefined : () => readFileHash(definitionsFile),
+      whyNotConfigured: (metadata) => whyNotConfigured(options.config, metadata),
       hasOnlyDefaults: (metadata) => metadata.queueCount === 0 && describeLocalData(metadata, this).length === 0,
       hashOf: definitionsHash,
     })
@@ -265,11 +264,13 @@ export class NodeRuntime implements NodeControl {
     })
   }
 
-  hasOnlyConfiguredData(): Promise<boolean> {
+  whyDataIsKept(): Promise<string | undefined> {
     return this.#runner.inTurn(async () => {
       const app = this.app()
-      if (app === undefined) return this.#runner.state.kind === 'stopped' && this.#ownData.isEmpty()
-      return (await this.#ownData.isOnlyConfigured(app.metadata)) && !(await app.mayHaveMessages())
+      if (app === undefined)
+        return this.#runner.state.kind === 'stopped' ? this.#ownData.whyNotEmpty() : 'the application is not stopped'
+      const reason = await this.#ownData.whyDefinitionsAreKept(app.metadata)
+      return reason ?? ((await app.mayHaveMessages()) ? 'the queues may have messages' : undefined)
     })
   }
 
@@ -473,12 +474,8 @@ export class NodeRuntime implements NodeControl {
     const imports = this.#options.config.definitionsFile !== undefined
     if (imports && this.#discovery.isProvisional) await this.#ownData.beginImport(app.metadata)
     else if (imports && this.otherMembers.length === 0) await this.#ownData.beginStandaloneImport(app.metadata)
-    let fileHash: string | undefined
-    const onRead = (hash: string): void => {
-      fileHash = hash
-    }
-    const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal, onRead })
-    await this.#ownData.endImport(app.metadata, fileHash)
+    const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
+    await this.#ownData.endImport(app.metadata)
     return pending
   }
 

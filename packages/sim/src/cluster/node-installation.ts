@@ -51,7 +51,7 @@ export function openOwnData(disk: SimDisk, process: SimProcess, identity: Identi
     crc32: checksum,
     drawSalt: () => disk.random.below(2 ** 32),
     pause: () => new Promise((resolve) => process.soon(resolve)),
-    hasDefinitionsFile: true,
+    whyNotConfigured: async () => undefined,
     hasOnlyDefaults: ({ queueCount }) => queueCount === 0,
     hashOf: (metadata) => JSON.stringify([...metadata.queues()].flatMap(({ durable, name }) => (durable ? name : []))),
   })

@@ -24,7 +24,7 @@ async function servingAlone() {
   const ownData = openOwnData(first.disk, first.process, identities.get('a'), SILENT_LOG)
   await scenario.await(ownData.beginImport(first.metadata))
   for (const queue of QUEUES) await scenario.addQueue(first, queue, TYPES[queue])
-  await scenario.await(ownData.endImport(first.metadata, 'file'))
+  await scenario.await(ownData.endImport(first.metadata))
   return { scenario, first, others, ownData }
 }
 

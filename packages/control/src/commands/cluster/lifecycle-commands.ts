@@ -220,9 +220,10 @@ async function joinWhileRunning(
   }
   const dataLoss = async (): Promise<Failure | undefined> => {
     const data = describeLocalData(metadata, node)
-    if (data.length === 0 || (await node.hasOnlyConfiguredData())) return undefined
+    const reason = data.length === 0 ? undefined : await node.whyDataIsKept()
+    if (reason === undefined) return undefined
     const text = `Joining a cluster would delete the data of node ${node.name}: ${data.join(', ')}. To discard it, ${RESET_ADVICE}`
-    return refused(text)
+    return refused(`${text}\nThe data is kept because ${reason}.`)
   }
   const refusal = await dataLoss()
   if (refusal !== undefined) return refusal

@@ -13,6 +13,7 @@ test.each([
   await run(node, command, words)
   const { reply } = await run(node, 'join_cluster', ['rabbit@b'])
   expect(reply).toMatchObject({ kind: 'error', text: expect.stringContaining(`: ${text}. To discard it`) })
+  expect(reply.text).toContain('The data is kept because the definitions have changed.')
 })
 
 test('the time of a backup and the hash of an import are not data: they are not exported and do not prevent a join', async () => {

@@ -1,5 +1,5 @@
-// The starts of a provisional node. Its metadata is a list of queue names, and a file's content is its hash.
-import { expect, test } from 'vitest'
+// The starts of a provisional node. Its metadata and its file are lists of queue names.
+import { expect, test, vi } from 'vitest'
 import { OwnData } from './own-data.ts'
 
 function provisionalNode(stored = {}, queues = []) {
@@ -10,22 +10,23 @@ function provisionalNode(stored = {}, queues = []) {
     },
   }
   const metadata = new Set(queues)
-  let file = ''
+  let file = []
+  const log = { info: vi.fn() }
   const ownData = new OwnData({
     identity,
-    hasDefinitionsFile: true,
-    readFileHash: async () => file,
+    log,
+    whyNotConfigured: async () => [...metadata].find((name) => !file.includes(name)),
     hasOnlyDefaults: () => metadata.size === 0,
     hashOf: () => [...metadata].join(),
   })
   const start = async (names, { isInterrupted = false } = {}) => {
-    file = names.join()
+    file = names
     await ownData.beginImport(metadata)
     for (const name of names) metadata.add(name)
-    if (!isInterrupted) await ownData.endImport(metadata, file)
-    return ownData.isOnlyConfigured(metadata)
+    if (!isInterrupted) await ownData.endImport(metadata)
+    return (await ownData.whyDefinitionsAreKept(metadata)) === undefined
   }
-  return { start, metadata }
+  return { start, metadata, log }
 }
 
 test('SEPARATE-4: an unchanged file leaves the node without data of its own, also after an interrupted import', async () => {
@@ -53,4 +54,17 @@ test('a node whose definitions have all been deleted may import another file', a
   await start(['a'])
   metadata.clear()
   expect(await start(['b'])).toBe(true)
+})
+
+test('SEPARATE-4: a node that 0.7.0 has started, or whose file has grown, has no data of its own', async () => {
+  const { start } = provisionalNode({ configuredHash: 'a,b' }, ['a', 'b'])
+  expect(await start(['a', 'b']), 'after the upgrade').toBe(true)
+  expect(await start(['a', 'b', 'c']), 'with another queue').toBe(true)
+})
+
+test('the log says why a node keeps its definitions', async () => {
+  const { start, log } = provisionalNode()
+  await start(['a', 'b'])
+  await start(['a'])
+  expect(log.info).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('keeps its definitions'), { reason: 'b' })
 })

@@ -1,4 +1,4 @@
-/** Tells a node's own data from what its configuration creates, and would create again after a reset (SEPARATE-4). */
+/** Distinguishes a node's own data from the definitions that its configuration would create again (SEPARATE-4). */
 
 import { type Disk, errorMessage } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
@@ -14,13 +14,14 @@ const IMPORTING = 'importing'
 /** The logs are only read, so the size has no effect. */
 const STREAM_SETTINGS = { segmentBytes: 2 ** 29 }
 
+const HAS_MESSAGES = 'the queues have messages'
+const NOT_IMPORTED = 'the definitions are not only those of an import of load_definitions into an empty standalone node'
+
 interface OwnDataDependencies extends ReadPorts {
   readonly identity: IdentityStore
   readonly disk: Disk
-  /** Whether `load_definitions` is set. Without it, a reset would not restore the definitions of an earlier import. */
-  readonly hasDefinitionsFile: boolean
-  /** Hashes the files of `load_definitions` as they are now. Omitted if they cannot change. */
-  readonly readFileHash?: (() => Promise<string>) | undefined
+  /** Why the configuration, as it is now, would not create all of these definitions again. Never rejects. */
+  readonly whyNotConfigured: (metadata: Metadata) => Promise<string | undefined>
   /** Whether the metadata has only the default user and vhost, as they are configured. */
   readonly hasOnlyDefaults: (metadata: Metadata) => boolean
   readonly hashOf: (metadata: Metadata) => string
@@ -35,8 +36,8 @@ export class OwnData {
 
   /** Precedes the import of `load_definitions` on a node that may be reset automatically. */
   async beginImport(metadata: Metadata): Promise<void> {
-    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#beginFirstImport()
-    else await this.#store(this.#isAsImported(metadata) ? IMPORTING : undefined)
+    const isUnchanged = this.#dependencies.hasOnlyDefaults(metadata) || this.#isAsImported(metadata)
+    await this.#store(isUnchanged ? IMPORTING : undefined)
   }
 
   /**
@@ -44,21 +45,13 @@ export class OwnData {
    * restart does not hash the definitions, which takes seconds for a million queues.
    */
   async beginStandaloneImport(metadata: Metadata): Promise<void> {
-    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#beginFirstImport()
+    if (this.#dependencies.hasOnlyDefaults(metadata)) await this.#store(IMPORTING)
   }
 
-  /**
-   * Must be called before the node serves, in every start, because an earlier one may have left its import unfinished.
-   * `fileHash` is undefined without `load_definitions`.
-   */
-  async endImport(metadata: Metadata, fileHash: string | undefined): Promise<void> {
+  /** Must precede serving in every start, because an earlier start may have left its import unfinished. */
+  async endImport(metadata: Metadata): Promise<void> {
     const { identity, hashOf } = this.#dependencies
-    const { configuredHash, configuredFileHash } = identity.now
-    const hasSameFiles = fileHash !== undefined && fileHash === (configuredFileHash ?? fileHash)
-    if (hasSameFiles && configuredHash === IMPORTING)
-      await identity.keep({ ...identity.now, configuredHash: hashOf(metadata), configuredFileHash: fileHash })
-    // Without the files that they came from, the node may have the only copy of the definitions.
-    else if (fileHash === undefined || fileHash !== configuredFileHash) await this.#store(undefined)
+    if (identity.now.configuredHash === IMPORTING) await this.#store(hashOf(metadata))
   }
 
   /** Only while the application is stopped. Undefined if the data cannot be read. */
@@ -73,59 +66,46 @@ export class OwnData {
    * are not the node's own either (IMAGE-3).
    */
   async isEmpty(sharedHashes: readonly string[] = []): Promise<boolean> {
+    return (await this.whyNotEmpty(sharedHashes)) === undefined
+  }
+
+  /** As `isEmpty`, but returns the reason for an operator. */
+  async whyNotEmpty(sharedHashes: readonly string[] = []): Promise<string | undefined> {
     const { identity, disk, hashOf, log } = this.#dependencies
     const metadata = await readStoredMetadata(disk, identity.now.id, this.#dependencies)
-    if (metadata === undefined) return false
+    if (metadata === undefined) return 'the stored definitions cannot be read'
     const isShared = sharedHashes.length > 0 && sharedHashes.includes(hashOf(metadata))
-    if (!isShared && !(await this.isOnlyConfigured(metadata))) return false
+    const reason = isShared ? undefined : await this.whyDefinitionsAreKept(metadata)
+    if (reason !== undefined || metadata.queueCount === 0) return reason
     try {
-      if (metadata.queueCount === 0) return true
       for (const folder of await openGroupFolders(disk)) {
         const additional = await readAnyIdentity(folder)
-        if (additional !== undefined && (await this.#hasMessages(folder, additional))) return false
+        if (additional !== undefined && (await this.#hasMessages(folder, additional))) return HAS_MESSAGES
       }
-      return !(await this.#hasMessages(disk, identity.now))
+      return (await this.#hasMessages(disk, identity.now)) ? HAS_MESSAGES : undefined
     } catch (error) {
       log.warn('cannot read the stored messages: this node is not reset automatically', { reason: errorMessage(error) })
-      return false
+      return 'the stored messages cannot be read'
     }
   }
 
-  /** Whether the definitions are only the defaults, or those that `load_definitions` would import again. */
-  async isOnlyConfigured(metadata: Metadata): Promise<boolean> {
-    const hasSameFiles = await this.#hasSameFiles() // First, because a client may change the metadata meanwhile.
-    return hasSameFiles ? this.#isAsImported(metadata) : this.#dependencies.hasOnlyDefaults(metadata)
+  /** Undefined if the definitions are only the defaults, or imported ones that `load_definitions` still provides. */
+  async whyDefinitionsAreKept(metadata: Metadata): Promise<string | undefined> {
+    const { hasOnlyDefaults, whyNotConfigured, log } = this.#dependencies
+    if (hasOnlyDefaults(metadata)) return undefined
+    // The files may have changed since the import, also while the node runs.
+    const reason = this.#isAsImported(metadata) ? await whyNotConfigured(metadata) : NOT_IMPORTED
+    if (reason !== undefined) log.info('this node keeps its definitions: only an operator can reset it', { reason })
+    return reason
   }
 
-  /** The files may have changed since the last import, also while the node runs. */
-  async #hasSameFiles(): Promise<boolean> {
-    const { identity, readFileHash, log } = this.#dependencies
-    const { configuredHash, configuredFileHash } = identity.now
-    if (readFileHash === undefined || configuredHash === undefined || configuredFileHash === undefined) return true
-    try {
-      return (await readFileHash()) === configuredFileHash
-    } catch (error) {
-      log.warn('cannot read load_definitions: the imported definitions count as data of this node', {
-        reason: errorMessage(error),
-      })
-      return false
-    }
-  }
-
+  /** Whether no client or operator has changed the definitions since they were imported. */
   #isAsImported(metadata: Metadata): boolean {
-    const { identity, hasDefinitionsFile, hasOnlyDefaults, hashOf } = this.#dependencies
-    const { configuredHash, configuredFileHash, contacts } = identity.now
+    const { identity, hashOf } = this.#dependencies
+    const { configuredHash, contacts } = identity.now
     // Another member may have messages in the imported queues.
-    if (!hasDefinitionsFile || configuredHash === undefined || contacts.length > 0) return hasOnlyDefaults(metadata)
-    if (configuredHash === IMPORTING) return true
-    // An older version has not recorded which files it imported.
-    return configuredFileHash === undefined ? hasOnlyDefaults(metadata) : configuredHash === hashOf(metadata)
-  }
-
-  /** The node has no definitions from earlier files. */
-  async #beginFirstImport(): Promise<void> {
-    const { identity } = this.#dependencies
-    await identity.keep({ ...identity.now, configuredHash: IMPORTING, configuredFileHash: undefined })
+    if (configuredHash === undefined || contacts.length > 0) return false
+    return configuredHash === IMPORTING || configuredHash === hashOf(metadata)
   }
 
   async #store(configuredHash: string | undefined): Promise<void> {
