@@ -170,6 +170,18 @@ test.each([
   expect(await findings('backlog.')).toEqual([])
 })
 
+test('a delay queue raises no finding after an operator has moved and fetched some of its messages', async () => {
+  await declare('touched.work')
+  await declare('touched.wait', to('touched.work'))
+  await send('touched.wait', 2)
+  await cluster.node(2).mustCtl('move_messages', 'touched.wait', '--delete', '--first', '1')
+  channel.ack(await channel.get('touched.wait'))
+  await send('touched.wait', 30, { expiration: '1' })
+  await holds('touched.work', 30)
+
+  expect(await findings('touched.')).toEqual([])
+})
+
 test('a retry loop through a queue with a TTL raises no finding, in either queue', async () => {
   for (const [name, ttlMs] of [
     ['loop.slow', 600_000],

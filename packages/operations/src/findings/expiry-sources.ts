@@ -1,16 +1,19 @@
 /**
- * Tells a dead-letter queue of expired messages from the target of a delay queue. Both have the same definitions, but
- * no client consumes from a delay queue. Only the leader of the source knows that, and it may be another node.
+ * Distinguishes a dead-letter queue of expired messages from the target of a delay queue. Both have the same
+ * definitions, but no client consumes from a delay queue. Only the leader of the source knows that, and it may be
+ * another node.
  */
-import type { ExpiredArrivals, QueueStatistics } from '@warren/broker'
-import type { QueueName, QueueUid } from '@warren/kernel'
+import type { ExpiredArrivals } from '@warren/broker'
+import { ok, type QueueName, type QueueUid } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
-import type { Place } from '../node/node-control.ts'
-import { queueStatistics } from '../queues/queue-view.ts'
+import { z } from 'zod'
+import type { AppControl, Place } from '../node/node-control.ts'
+import { defineAction } from '../registry/action.ts'
+import { QUEUE_UID } from '../registry/fields.ts'
 import { runOnNode } from '../registry/run-action.ts'
 import { DEAD_LETTER_GROWTH_MIN } from './queue-findings.ts'
 
-/** A hung node must delay the findings little. The next call asks it again. */
+/** Short, because a list of findings waits this long for an unresponsive node. The next check repeats the query. */
 const TIMEOUT_MS = 2000
 
 /**
@@ -27,25 +30,40 @@ export async function checkExpirySources(place: Place, target?: QueueUid): Promi
     Map.groupBy(routes, ({ source }) => source.leader),
     async ([leader, led]) => {
       const uids = led.map(({ source }) => source.uid)
-      const answer = await runOnNode(place, queueStatistics, leader, { uids }, TIMEOUT_MS)
+      const answer = await runOnNode(place, workQueuesOnNode, leader, { uids }, TIMEOUT_MS)
       if (!answer.ok) return
-      for (const [at, { arrivals }] of led.entries()) if (isWorkQueue(answer.value[at])) arrivals.markAsFailure()
+      for (const [at, { arrivals }] of led.entries()) if (answer.value[at] === true) arrivals.markAsFailure()
     },
   )
   await Promise.all(checks)
 }
 
+/**
+ * In the order of `uids`. The action is synchronous, because a local call has no deadline: `queueStatistics` would wait
+ * for pending deliveries, and so for a stalled disk.
+ */
+export const workQueuesOnNode = defineAction({
+  name: 'workQueues',
+  summary: 'Check which queues that a node leads have had consumers',
+  input: z.object({ uids: z.array(QUEUE_UID).readonly() }),
+  destroys: false,
+  permission: { tag: 'monitoring' },
+  runsOn: 'namedNode',
+  run: ({ app }, { uids }) => ok(uids.map((uid) => isWorkQueue(app, uid))),
+})
+
 /** Empty unless the target has no consumers. */
 function sourcesOf({ app }: Place, { uid, sources }: ExpiredArrivals): readonly QueueRecord[] {
-  const target = app.ledQueue(uid)
-  if (target === undefined || target.numbers.consumers > 0) return []
-  return sources.flatMap((name) => app.metadata.queue(target.record.vhost, name as QueueName) ?? []) // Only looked up.
+  const target = app.metadata.queueByUid(uid)
+  if (target === undefined || app.observedQueue(uid)?.numbers().consumers !== 0) return []
+  return sources.flatMap((name) => app.metadata.queue(target.vhost, name as QueueName) ?? []) // Only looked up.
 }
 
-type Usage = Pick<QueueStatistics, 'consumers' | 'delivered' | 'acknowledged'>
-
-/** Messages usually expire because the consumers are gone, so earlier deliveries count too. A requeued `basic.get` does not. */
-function isWorkQueue(usage: Usage | null | undefined): boolean {
-  if (usage === null || usage === undefined) return false
-  return usage.consumers > 0 || usage.delivered > 0 || usage.acknowledged > 0
+/**
+ * Messages usually expire because the consumers are gone, so earlier deliveries to consumers count too. A `basic.get`
+ * or an acknowledgement does not count, because operators also fetch and move the messages of a delay queue.
+ */
+function isWorkQueue(app: AppControl, uid: QueueUid): boolean {
+  const numbers = app.observedQueue(uid)?.numbers()
+  return numbers !== undefined && (numbers.consumers > 0 || numbers.delivered > 0)
 }
