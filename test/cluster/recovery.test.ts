@@ -41,6 +41,8 @@ test('force_boot on a node that waits lets it go on alone; the others follow it 
   const users = await first.mustCtl('-s', 'list_users')
   expect(users).toMatch(/^before\t/m)
   expect(users).toMatch(/^after\t/m)
+  const changes = await first.mustCtl('list_changes', '-s', '--kind', 'cluster', 'user', 'detail')
+  expect(changes).toContain('rmq-cli\tforced start\n')
 })
 
 test('a node that has lost the others for good says what helps, and serves once it is forced', async () => {

@@ -235,6 +235,9 @@ function clusterSubject(event: MetadataEvent, command: Command, clusterName: str
       return cluster('renamed')
     case 'featureFlagEnabled':
       return cluster(`feature flag ${event.name} enabled`)
+    case 'lineageStarted':
+      // A partition policy also starts a lineage, without an operator. A promotion has the entry of its site.
+      return command.kind === 'startLineage' && command.takesOver === true ? cluster('forced start') : undefined
     case 'sitesChanged': {
       const { sites, before } = event
       if (sites.primary !== before.primary) return cluster(`primary site ${sites.primary}`)

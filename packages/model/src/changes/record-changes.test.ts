@@ -10,6 +10,7 @@ import {
   queueWith,
   setParameter,
   setPermissions,
+  startLineage,
 } from '../builders.arbitrary.ts'
 import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts'
 import { addMember } from '../metadata.arbitrary.ts'
@@ -271,4 +272,14 @@ test('the start and the cancellation of a switchover name the operator', () => {
     { detail: 'switchover started', actor: ANN },
     { detail: 'switchover cancelled', actor: ANN },
   ])
+})
+
+test.each([
+  ['a forced start names the operator', { takesOver: true }, [{ detail: 'forced start', actor: ANN }]],
+  ['a node that continues alone in a partition has no entry', {}, []],
+])('%s', (_, how, expected) => {
+  const { metadata, apply, entries } = setUp()
+  const [{ id }] = metadata.members()
+  apply(startLineage(id, how))
+  expect(entries().filter(({ kind }) => kind === 'cluster')).toMatchObject(expected)
 })
