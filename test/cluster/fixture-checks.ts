@@ -20,6 +20,8 @@ import { expect, onTestFinished } from 'vitest'
 /** Published after the stored messages. Its arrival shows that no further message precedes it. */
 const MARKER = 'published after the upgrade'
 const POLL = { interval: 250 }
+/** The history of changes needs the feature flag of this release. */
+const HISTORY_RELEASE = '0.8.0'
 
 export function unpackFixture({ file }) {
   const folder = mkdtempSync(join(tmpdir(), 'warren-stored-'))
@@ -70,9 +72,13 @@ export async function expectDefinitions({ node, api, manifest }) {
   for (const queue of manifest.paused) expect(await queueFacts(node, queue, 'paused')).toMatchObject({ paused: true })
 }
 
-/** Every node has each recorded entry. The start adds further ones. */
-export async function expectChanges({ nodes, manifest }) {
-  if (manifest.changes === undefined) return // The history needs the feature flag of release 0.8.0.
+/** Every node's history must contain the entries of the manifest. It may also have entries from the latest start. */
+export async function expectChanges({ nodes, manifest }, { release }) {
+  // A release does not list the flags of later releases as disabled.
+  const knowsFlag = release.version.localeCompare(HISTORY_RELEASE, 'en', { numeric: true }) >= 0
+  if (!knowsFlag || manifest.disabledFlags.includes(`warren_${HISTORY_RELEASE}`)) return
+
+  expect(manifest.changes?.length ?? 0, 'the entries of the history in the manifest').toBeGreaterThan(0)
   for (const node of nodes) {
     const changes = await listChanges(node)
     for (const change of manifest.changes) expect(changes, node.name).toContainEqual(change)

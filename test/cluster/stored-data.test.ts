@@ -52,7 +52,7 @@ for (const fixture of FIXTURES) {
     const enabled = flags.filter(({ state }) => state === 'enabled').map(({ name }) => name)
     expect(enabled).toEqual(expect.arrayContaining([...REQUIRED_FLAG_NAMES]))
     await expectDefinitions(cluster)
-    await expectChanges(cluster)
+    await expectChanges(cluster, fixture)
     await expectMessages(cluster)
     await Promise.all([expectWaitingMessages(cluster), expectSavedMessages(cluster)])
   })

@@ -3,7 +3,8 @@ import { until } from '../../nodes/index.ts'
 import { listChanges, withChannelOf } from '../fixture-clients.ts'
 import { numbered, type Recording } from './recording.ts'
 
-const QUEUE = 'history.deleted'
+/** The name must not contain 'deleted', for which stored-data.test.ts searches the Raft log to find a deleted user. */
+const QUEUE = 'history.orders'
 const EXCLUSIVE = 'history.exclusive'
 /** The entries that a node reports after the request has ended. */
 const REPORTED = [
@@ -13,7 +14,7 @@ const REPORTED = [
   { name: EXCLUSIVE, action: 'delete', cause: 'connection_closed' },
 ]
 
-/** Adds a purge, a refusal, a deletion with messages and an automatic deletion, and enters the whole history. */
+/** Adds a purge, a refusal, a deletion with messages and an automatic one, and copies the history to the manifest. */
 export async function recordChangeHistory(recording: Recording): Promise<void> {
   const [one, two] = [recording.node(1), recording.node(2)]
   await withChannelOf(two, '/', (channel) => channel.assertQueue(QUEUE))
