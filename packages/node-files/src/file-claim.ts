@@ -111,7 +111,7 @@ async function createEmpty(path: string): Promise<boolean> {
  * least one finds the other's file, and removes nothing.
  */
 async function removeAbandoned(path: string, ownFile: string, isHeld: FileClaimant['isHeld']): Promise<void> {
-  // These are read first: a file that appears after the listing may belong to a claimant that the listing lacks.
+  // Both files are read before the claimants are listed. A file that appears later may belong to an unlisted claimant.
   const isEmpty = (await textOf(path)) === ''
   const hasSecondLock = (await textOf(path + BREAKING_SUFFIX)) !== undefined
   const others = (await claimantFiles(path)).filter((file) => basename(file) !== basename(ownFile))

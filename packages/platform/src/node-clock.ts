@@ -51,7 +51,7 @@ export const NODE_RANDOM: Random = {
   below: (below: number) => Math.floor(Math.random() * below),
 }
 
-/** A call of the system's generator has a high fixed cost, so one call serves 256 generated names. */
+/** Each call of `randomFillSync` has a high fixed cost, so one call fetches random bytes for 256 generated names. */
 const SECRET_POOL_BYTES = 4096
 const secretPool = new Uint8Array(SECRET_POOL_BYTES)
 let unusedSecretBytes = 0

@@ -4,7 +4,7 @@ import type { System } from '../messages/systems.ts'
 import { type Cost, costBetween, NO_READING, type Phases, readingOf } from './cost.ts'
 
 export const TEMPORARY_QUEUE_CHANNELS = 8
-/** The queues of each channel in one round. Every system makes the same rounds, so all have had the same warm-up. */
+/** The number of queues per channel and round. All systems run the same number of rounds, so they warm up equally. */
 const ROUND_QUEUES = 50
 
 export async function measureTemporaryQueues(systems: readonly System[], phases: Phases): Promise<Cost[]> {

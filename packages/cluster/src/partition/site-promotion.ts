@@ -128,7 +128,8 @@ export class SitePromotion {
       to: lineage,
       ...figures,
     })
-    host.promoteSite(lineage, idsOf(unreachable), { actor: parseActor(actor) }) // Another node may have sent it.
+    // The actor is parsed because it may come from another node.
+    host.promoteSite(lineage, idsOf(unreachable), { actor: parseActor(actor) })
     return ok({ kind: 'promoted', report })
   }
 

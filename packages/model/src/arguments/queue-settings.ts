@@ -55,7 +55,7 @@ const NO_VALUES: QueueSettings['values'] = {}
 const sharedSettings = new WeakMap<PolicyDefinition, WeakMap<FieldTable, QueueSettings>>()
 /** Likewise the variants of those settings, by the values of the `QuorumDefaults`. */
 const sharedVariants = new WeakMap<QueueSettings, Map<string, QueueSettings>>()
-/** Those of an exclusive queue without arguments and policies, such as the reply queue of an RPC client. */
+/** The settings of an exclusive queue without arguments and policies, such as the reply queue of an RPC client. */
 let plainExclusive: QueueSettings | undefined
 
 /** `declared` has passed `checkQueueArguments`. An exclusive queue is never mirrored. */

@@ -1,6 +1,7 @@
 /**
  * Makes recently decoded, equal strings one object. Consecutive commands repeat their vhost, user, connection and node,
- * and V8 has to hash every new string at its first lookup in a map. The entries of the history share their actors' texts.
+ * and V8 has to hash every new string at its first lookup in a map. The entries of the history also share the strings
+ * of their actors.
  */
 
 /** A power of two, and enough for the strings of the commands that are pending at the same time. */
@@ -12,7 +13,7 @@ export class SharedStrings {
   /** Only ASCII strings, whose character codes are their bytes. */
   readonly #strings = new Array<string>(SLOTS).fill('')
 
-  /** Returns the text from `start` to `end`, or undefined if it is long or not ASCII. */
+  /** Returns the string from `start` to `end`, or undefined if it is long or not ASCII. */
   get(bytes: Buffer, start: number, end: number): string | undefined {
     const length = end - start
     if (length > STRING_BYTES_MAX) return undefined

@@ -50,7 +50,8 @@ class WholeStringReader extends protobuf.BufferReader {
   override stringVerify(): string {
     const start = this.pos
     const end = this.uint32() + this.pos
-    const shared = end <= this.len ? sharedStrings.get(this.buf as Buffer, this.pos, end) : undefined // See `wireReader`.
+    const bytes = this.buf as Buffer // See `wireReader`.
+    const shared = end <= this.len ? sharedStrings.get(bytes, this.pos, end) : undefined
     this.pos = shared === undefined ? start : end
     if (shared !== undefined) return shared
 

@@ -1,6 +1,7 @@
 /**
- * Recognises the commands of temporary queues, which are frequent and hold only texts, flags and an id. Such a command
- * is already in normal form, so its validation needs no trial encoding. Any other field or value makes it not plain.
+ * Recognises the commands of temporary queues, which are frequent and hold only strings, flags and an id. Such a
+ * command is already in normal form, so its validation needs no trial encoding. A command with any other field or value
+ * is not plain.
  */
 import type { Command, DeclareQueue, DeleteQueue } from '../schema/command.ts'
 

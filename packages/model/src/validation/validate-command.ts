@@ -32,8 +32,9 @@ function withinLimits(command: Command): Result<Command, InvalidCommand> {
 }
 
 /**
- * Remembers its results, because a client's command is validated twice in a row: to evaluate it, and to propose it.
- * Commands are immutable, so the same object has the same result (VALIDATE-2).
+ * Caches the result of each trial encoding, because a client's command is validated twice in a row: to evaluate it, and
+ * to propose it. Commands are immutable, so the same object has the same result (VALIDATE-2). A plain command needs no
+ * trial encoding, and is not cached.
  */
 export class CommandValidator {
   /** Weak, because a large command and its result take megabytes that no memory account covers. */

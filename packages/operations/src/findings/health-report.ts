@@ -1,4 +1,4 @@
-/** Counts findings, queue states and replicas for the metrics. It awaits no other node, so a failure delays no scrape. */
+/** Counts findings, queue states and replicas for the metrics. A scrape never waits for another node. */
 
 import { type Metadata, nodeGroupCount, replicasWanted, roleOf } from '@warren/model'
 import { type FailureDomains, failureDomains } from '../cluster/failure-domains.ts'
