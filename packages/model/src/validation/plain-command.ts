@@ -6,7 +6,7 @@
 import type { Command, DeclareQueue, DeleteQueue } from '../schema/command.ts'
 
 /** Keeps a plain command far below the limit of a command's size. */
-const TEXT_LENGTH_MAX = 1024
+const STRING_LENGTH_MAX = 1024
 
 /** `command` is not validated yet, so its fields may have any type. */
 export function isPlainCommand(command: Command): boolean {
@@ -16,17 +16,17 @@ export function isPlainCommand(command: Command): boolean {
 
 function isPlainDeclaration(command: DeclareQueue): boolean {
   const { vhost, name, connection, user, leader, durable, autoDelete, exclusive, serverNamed, mirrors } = command
-  const texts = [vhost, name, connection, user, leader]
+  const strings = [vhost, name, connection, user, leader]
   const flags = [durable, autoDelete, exclusive, serverNamed]
   const lists = [command.arguments, mirrors]
-  const hasTypes = texts.every(isText) && flags.every(isFlag) && lists.every(isEmptyList)
-  return hasTypes && fieldCountOf(command) === texts.length + flags.length + lists.length
+  const hasTypes = strings.every(isString) && flags.every(isFlag) && lists.every(isEmptyList)
+  return hasTypes && fieldCountOf(command) === strings.length + flags.length + lists.length
 }
 
 function isPlainDeletion(command: DeleteQueue): boolean {
   const { vhost, name, uid, force } = command
   const hasUid = uid !== undefined && Number.isSafeInteger(uid) && uid > 0
-  return isText(vhost) && isText(name) && hasUid && isFlag(force) && fieldCountOf(command) === 4
+  return isString(vhost) && isString(name) && hasUid && isFlag(force) && fieldCountOf(command) === 4
 }
 
 /** Without `kind`. */
@@ -34,8 +34,8 @@ function fieldCountOf(command: Command): number {
   return Object.keys(command).length - 1
 }
 
-function isText(value: unknown): boolean {
-  return typeof value === 'string' && value.length <= TEXT_LENGTH_MAX && value.isWellFormed()
+function isString(value: unknown): boolean {
+  return typeof value === 'string' && value.length <= STRING_LENGTH_MAX && value.isWellFormed()
 }
 
 function isFlag(value: unknown): boolean {
