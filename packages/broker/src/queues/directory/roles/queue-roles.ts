@@ -213,6 +213,7 @@ export class QueueRoles {
 
     this.openIfWaiting(record.uid)
     if (this.#isPromotedBlank(record, before)) this.#promotedBlank.add(record.uid)
+    else this.#promotedBlank.delete(record.uid)
     const needsNoOpening = local.find(record.uid) !== undefined || dormant.canFollow(record) || this.isIdle(record)
     const opens = leadership.covers(record) && !isStream(record) && !needsNoOpening
     if (opens && this.#spent >= turn.sliceMessages) {
@@ -225,9 +226,11 @@ export class QueueRoles {
 
   /** Whether this node takes a replicated queue over as an in-sync mirror that the leader has not contacted yet. */
   #isPromotedBlank(record: QueueRecord, before: QueueRecord): boolean {
-    const { nodeId, leadership, mirrors } = this.#parts
+    const { nodeId, leadership, mirrors, local, dormant } = this.#parts
+    const { uid } = record
     const isPromoted = leadership.covers(record) && before.leader !== nodeId && before.syncSet.includes(nodeId)
-    return isPromoted && record.mirrors.length > 0 && !isStream(record) && mirrors.replica(record.uid) === undefined
+    if (!isPromoted || record.mirrors.length === 0 || isStream(record)) return false
+    return (mirrors.replica(uid) ?? local.find(uid) ?? dormant.find(uid)) === undefined
   }
 
   #spend(uid: QueueUid): void {
@@ -408,6 +411,7 @@ export class QueueRoles {
   #remove(uid: QueueUid, isLost: boolean): void {
     const { mirrors, resendBuffers, dormant, remote, unclaimed, changed } = this.#parts
     this.openIfWaiting(uid)
+    this.#promotedBlank.delete(uid)
     dormant.deleted(uid)
     const local = this.#parts.local.find(uid)
     if (local?.isSealed === true) this.#parts.local.sealed.add(uid) // A snapshot has no event for the deletion.
