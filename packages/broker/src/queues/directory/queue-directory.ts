@@ -10,7 +10,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { type LogIndex, type MessageRef, type NodeId, present, type QueueUid, type Timers } from '@warren/kernel'
 import { isStream, type QueueRecord } from '@warren/model'
 import type { LogPosition } from '@warren/recovery'
-import type { Account, FlowGate, StorageQuotas, StoredTotals } from '@warren/resources'
+import type { Account, StorageQuotas, StoredTotals } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { ConfirmParts } from '../../confirm-parts.ts'
 import type { UnroutableBudget } from '../../dead-letters/unroutable-budget.ts'
@@ -377,9 +377,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#metadata.current.queueByUid(uid) !== undefined
   }
 
-  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): FlowGate | undefined {
+  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): void {
     const targets = uids.map((uid) => this.get(present(this.#metadata.current.queueByUid(uid))))
-    return this.dispatcher.publish(targets, targets.length, message, tracker, 0)
+    this.dispatcher.publish(targets, targets.length, message, tracker, 0)
   }
 
   /** The number of messages in this node's mirror of the queue. */

@@ -369,18 +369,15 @@ test('a publish without a confirm is enqueued although its node has a producer (
   expect(take()).toEqual(['m'])
 })
 
-test('a forwarded publish stops its peer at a shut gate, and is answered once it has arrived (PEERSERVER-7)', () => {
+test('a forwarded publish may wait, and is answered once it has arrived (PEERSERVER-7)', () => {
   const { server, served, sent } = serve()
-  const gate = new FlowGate()
-  gate.shut()
   let waiting: DeferredParts
   served.forward = (_uids, message, tracker) => {
     waiting = message.mayWait && tracker.deferred
     waiting.expect(0, 1)
-    return gate
   }
   server.publish(...placed(publish(1, MOVED)), true)
-  expect(sent()).toEqual([record(wire.KIND_FLOW, u8(1))])
+  expect(sent()).toEqual([])
 
   waiting.partDone(0)
   expect(sent()).toEqual([settled(false)])

@@ -114,7 +114,7 @@ export interface ServedQueues {
   isKnown(uid: QueueUid): boolean
   isSealed(uid: QueueUid): boolean
   /** Publishes the message to these known queues, as `MessageDispatcher.publish` does for a client. */
-  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): FlowGate | undefined
+  forward(uids: readonly QueueUid[], message: MessageRef, tracker: ConfirmParts | undefined): void
   /** Whether the running incarnation of the node has published to the queue through a `ResendBuffer`. */
   hasProducer(queue: LocalQueue, node: NodeId): boolean
   /** Whether the queue may have been declared by a command that this node has not applied yet. */
@@ -276,25 +276,31 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     const parts = this.#publisher.publishTo(targets, message)
     if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure, message)
     else if (isAnswered) this.#parts.await(this, sequence, parts, moved === undefined ? 0 : 1)
-    const gate = moved && this.#forward(moved, message, failure === undefined ? sequence : 0)
+    if (moved !== undefined) this.#forward(moved, message, failure === undefined ? sequence : 0)
     message.dropSource()
-    this.considerFlow(gate)
+    this.considerFlow()
     return failure === undefined ? 'accepted' : 'refused'
   }
 
-  /** PEERSERVER-7. Unless `sequence` is 0, the outcome is one part of the publish. */
-  #forward(uids: readonly QueueUid[], message: MessageRef, sequence: number): FlowGate | undefined {
+  /**
+   * PEERSERVER-7. Unless `sequence` is 0, the outcome is one part of the publish. A slow leader does not stop the peer,
+   * because two nodes that forward to each other would then wait forever. The peer sends such publishes only until it
+   * learns of the move.
+   */
+  #forward(uids: readonly QueueUid[], message: MessageRef, sequence: number): void {
     message.mayWait = true
-    if (sequence === 0) return this.#served.forward(uids, message, undefined)
+    if (sequence === 0) {
+      this.#served.forward(uids, message, undefined)
+      return
+    }
 
     // The message may wait for an unavailable leader, and is answered only when it has arrived.
     const parts = new DeferredParts()
-    const gate = this.#served.forward(uids, message, parts)
+    this.#served.forward(uids, message, parts)
     const settle = (): void =>
       parts.failure === undefined ? this.partDone(sequence) : this.partFailed(sequence, parts.failure)
     if (parts.isSettled) settle()
     else parts.onSettled = settle
-    return gate
   }
 
   /** REPLAY-4. Answers a publish that an earlier session has handled, without enqueuing it again. */
