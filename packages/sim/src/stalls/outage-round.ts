@@ -21,6 +21,8 @@ const BODY_BYTES_MAX = 30_000
 const INTERVAL_MS_MAX = 150
 /** On either side of both timeouts together. */
 const OUTAGE_MS_MAX = 5_000
+/** Shorter than both timeouts together, after which a stalled node restarts its application. */
+const SHORT_STALL_MS_MAX = 1_500
 /** A receiver reports its publishes once a second, and a stall is detected within another. */
 const IN_TRANSIT_MS = 2_500
 const RECOVERY_MS_MAX = 30_000
@@ -56,9 +58,11 @@ export class OutageRound {
     for (const queue of [QUEUE, STREAM]) await this.#check(queue)
   }
 
-  async #outage(restartsHolder: boolean): Promise<void> {
+  async #outage(mayRestartHolder: boolean): Promise<void> {
     const [world, cluster, leader] = [this.#world, this.#cluster, this.#leader]
+    // Until the flag is enabled, a restart of the leader skips the publishes in transit, as in the previous release.
     const mayRestart = hasCapability(present(leader.metadata).featureFlags, 'replayAfterRestart')
+    const restartsHolder = mayRestartHolder && mayRestart
     const kind = present(world.pick(mayRestart ? ['stall', 'stop', 'crash'] : ['stall']))
     await cluster.pass(world.between(1, 1000))
     if (restartsHolder) {
@@ -73,7 +77,9 @@ export class OutageRound {
     if (kind === 'stall') leader.process.stop()
     else if (kind === 'crash') leader.crash()
     else await this.#stopApp(leader)
-    await cluster.pass(world.between(restartsHolder ? IN_TRANSIT_MS : 1, OUTAGE_MS_MAX))
+    await cluster.pass(
+      world.between(restartsHolder ? IN_TRANSIT_MS : 1, mayRestart ? OUTAGE_MS_MAX : SHORT_STALL_MS_MAX),
+    )
 
     if (restartsHolder) {
       this.#doubleFailuresMs.push(beganMs)
