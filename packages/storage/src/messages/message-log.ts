@@ -331,6 +331,14 @@ export class MessageLog {
     this.#blocks.group = 'none'
   }
 
+  /**
+   * Hot. Keeps the entries until the next `flush` in one block, so that a crash does not separate messages from the note
+   * that ends their turn. Unlike a group, a batch of several megabytes is split. Idempotent.
+   */
+  beginBatch(): void {
+    if (this.#blocks.batch === 'none') this.#blocks.batch = 'empty'
+  }
+
   /** A message starts with one reference, so a message in n queues needs n - 1 extra references. */
   retain(position: Position, extraReferences: number): void {
     this.#memory.retain(position, extraReferences)
@@ -502,6 +510,7 @@ export class MessageLog {
 
   /** Starts writing the appended entries, after the current write if there is one. Does nothing once closing. */
   flush(): void {
+    this.#blocks.batch = 'none'
     if (this.#commit.hasFailed || this.#isClosing) return
     if (!this.#commit.isWriting) this.#retirement.step()
     this.#commit.start()

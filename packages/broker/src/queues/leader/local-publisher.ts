@@ -164,6 +164,8 @@ export class LocalPublisher {
   #gateReleasesLeft = 0
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
+  /** The notes of the queues that have logged a numbered publish since the last sync. */
+  readonly #producerNotes = new Set<LocalQueue['notes']>()
 
   constructor(messageLog: MessageLog, turn: Turn, clock: Clock, unsyncedBytesMax: number, metadata: StoredMetadata) {
     this.#metadata = metadata
@@ -348,7 +350,12 @@ export class LocalPublisher {
     redelivered: boolean,
   ): LocalParts {
     const { queue } = admitted
-    producer.take(sequence, message.isPersistent && queue.isDurable)
+    const isLogged = message.isPersistent && queue.isDurable
+    producer.take(sequence, isLogged)
+    if (isLogged) {
+      this.#messageLog.beginBatch() // The producer's note must survive a crash together with the message.
+      this.#producerNotes.add(queue.notes)
+    }
     this.#onlyAdmitted[0] = admitted
     if (redelivered) markNextRedelivered(queue)
     const parts = this.publish(
@@ -437,6 +444,9 @@ export class LocalPublisher {
 
   /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
+    // The log may take its next block before the turn ends.
+    for (const notes of this.#producerNotes) notes.flush()
+    this.#producerNotes.clear()
     this.#pending.settle(upTo)
     this.#unstored.settle(this.#metadata.ownDisk.checkpoints.stored)
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()

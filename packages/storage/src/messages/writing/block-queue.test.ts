@@ -5,7 +5,7 @@ import { TestMemory, testSegment } from '../../../test-support/messages/test-mem
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
 import { FILE_HEADER_BYTES } from '../../file-header.ts'
 import { HUGE_ENTRY_BYTES } from '../entries/entry.ts'
-import { BlockQueue } from './block-queue.ts'
+import { BATCH_BYTES, BlockQueue } from './block-queue.ts'
 
 function setUp(capacity = 1024) {
   const segment = testSegment(1, capacity)
@@ -49,6 +49,40 @@ test('a group stays in one block, and its segment grows to fit it', () => {
 
   expect(blocks.take().bytes).toBe(BLOCK_HEADER_BYTES + 900)
   expect(segment.capacity).toBe(FILE_HEADER_BYTES + BLOCK_HEADER_BYTES + 900)
+})
+
+test('a batch stays in one block, and its segment grows to fit it', () => {
+  const { segment, blocks, add } = setUp()
+
+  blocks.batch = 'empty'
+  for (const bytes of [300, 300, 300]) add(bytes)
+
+  expect(blocks.take().lastSequence).toBe(3)
+  expect(segment.capacity).toBe(FILE_HEADER_BYTES + BLOCK_HEADER_BYTES + 900)
+})
+
+test.each([
+  [356, 1],
+  [357, 2],
+])('with 388 bytes left, a batch that begins with %i bytes goes to segment %i', (bytes, id) => {
+  const { blocks, add } = setUp()
+  add(100)
+
+  blocks.batch = 'empty'
+  expect(blocks.reserve(bytes).id).toBe(id)
+})
+
+test.each([
+  ['begins a block if the last one is nearly full', HUGE_ENTRY_BYTES - BATCH_BYTES, [100, BATCH_BYTES], [1, 3]],
+  ['is split at the size limit of a block', 100, [HUGE_ENTRY_BYTES / 2, HUGE_ENTRY_BYTES / 2], [2, 3]],
+])('a batch %s', (_, earlierBytes, batchBytes, lastSequences) => {
+  const { blocks, add } = setUp(8 * HUGE_ENTRY_BYTES)
+  add(earlierBytes)
+
+  blocks.batch = 'empty'
+  for (const bytes of batchBytes) add(bytes)
+
+  expect([blocks.take().lastSequence, blocks.take().lastSequence]).toEqual(lastSequences)
 })
 
 test('an empty segment grows for an entry that exceeds it', () => {

@@ -3,7 +3,7 @@
  *
  * Entries are not copied: a block is a list of page extents in append order. A new block begins when the previous one
  * has been taken for writing, has reached its size limit, or has filled its segment. No entry spans two blocks,
- * and neither does a group of entries.
+ * and neither does a group of entries. A batch does so only if it exceeds `BATCH_BYTES`.
  */
 import { assert } from '@warren/kernel'
 import { BLOCK_HEADER_BYTES } from '../../block.ts'
@@ -20,6 +20,14 @@ const BLOCK_BYTES_MAX = HUGE_ENTRY_BYTES
 
 /** The most bytes of messages in a group. No entry of a group is then large enough to need a block of its own. */
 export const GROUP_BYTES_MAX = HUGE_ENTRY_BYTES / 2
+
+/**
+ * A batch begins where its block and its segment have this much capacity left, which covers a peer's usual input in one
+ * turn. A larger batch makes the segment grow, whose file then cannot be recycled.
+ */
+export const BATCH_BYTES = BLOCK_BYTES_MAX / 4
+/** The most of a segment that stays unused for that reason. */
+const BATCH_SEGMENT_SHARE = 1 / 32
 
 class Extent {
   readonly page: Page
@@ -53,6 +61,8 @@ export class Block {
 export class BlockQueue {
   /** `open`: the gathering block has the group's first entry, and takes the others whatever its size. */
   group: 'none' | 'empty' | 'open' = 'none'
+  /** `open`: the gathering block has the batch's first entry, and its segment grows for the others. */
+  batch: 'none' | 'empty' | 'open' = 'none'
   readonly #files: SegmentFiles
   readonly #full: Block[] = []
   #gathering: Block | undefined = undefined
@@ -94,11 +104,18 @@ export class BlockQueue {
       block.segment.capacity = Math.max(block.segment.capacity, block.offset + block.bytes + entryBytes)
       return block.segment
     }
-    if (block !== undefined) {
-      const bytes = block.bytes + entryBytes
-      if (bytes <= BLOCK_BYTES_MAX && block.offset + bytes <= block.segment.capacity) return block.segment
-    }
-    return this.#open(entryBytes)
+    const { batch } = this
+    if (batch === 'empty') this.batch = 'open'
+    const spareBytes = batch === 'empty' ? Math.min(BATCH_BYTES, this.#segment.capacity * BATCH_SEGMENT_SHARE) : 0
+    if (block === undefined || block.bytes + entryBytes + spareBytes > BLOCK_BYTES_MAX)
+      return this.#open(entryBytes, spareBytes)
+
+    const { segment } = block
+    const end = block.offset + block.bytes + entryBytes
+    if (end + spareBytes <= segment.capacity) return segment
+    if (batch !== 'open') return this.#open(entryBytes, spareBytes)
+    segment.capacity = end // A batch lasts one turn, so it cannot keep a segment growing.
+    return segment
   }
 
   /** Appends the sealed entry from `start` to `end` of `page` and returns its append sequence. */
@@ -126,14 +143,15 @@ export class BlockQueue {
     return this.#full.shift()
   }
 
-  #open(entryBytes: number): Segment {
+  /** A segment that has blocks must also have `spareBytes` left after the entry. */
+  #open(entryBytes: number, spareBytes: number): Segment {
     this.#close()
     const blockBytes = BLOCK_HEADER_BYTES + entryBytes
     const end = this.#segment.end + blockBytes
-    if (end > this.#segment.capacity && this.#segment.end === FILE_HEADER_BYTES) {
+    if (this.#segment.end === FILE_HEADER_BYTES) {
       // An empty segment grows instead, because recovery requires blocks in every segment but the newest.
-      this.#segment.capacity = end
-    } else if (end > this.#segment.capacity) {
+      this.#segment.capacity = Math.max(this.#segment.capacity, end)
+    } else if (end + spareBytes > this.#segment.capacity) {
       this.#segment = this.#files.newSegment(this.#segment.id + 1, blockBytes)
       this.#onSegment(this.#segment)
     }

@@ -3,7 +3,7 @@
  *
  * REPLAY-5 A note in the message log follows the logged publishes of each turn, and has the number of the next one. A
  * number is reported only when that note is synced. So after a restart, each logged publish is either covered by the note
- * or sent again, and both only if a crash has separated the note from its publishes.
+ * or sent again, and both only if a crash has split a turn of several megabytes (`MessageLog.beginBatch`).
  * REPLAY-6 A transient publish needs no note, so a restarted node cannot know whether it has had one, and skips it.
  * REPLAY-7 A node that stops in order reports every publish that it has handled, and handles none after that. It closes
  * the lane, which discards the batches in transit, only when the peer has answered a barrier behind that report, or
@@ -40,7 +40,10 @@ const HUNG_TICKS = 3
 const NOTE_PREFIX = 'replay '
 
 export interface ReceiverOptions extends ReplayOptions {
-  readonly messageLog: Pick<MessageLog, 'appendedSequence' | 'durableSequence' | 'appendNodeNote' | 'nodeNotes'>
+  readonly messageLog: Pick<
+    MessageLog,
+    'appendedSequence' | 'durableSequence' | 'beginBatch' | 'appendNodeNote' | 'nodeNotes'
+  >
   readonly turn: Pick<Turn, 'queueDirty' | 'logDirty'>
   /** Stops the peer's publishers until the gate opens. */
   readonly stopPeer: (gate: FlowGate) => void
@@ -117,6 +120,7 @@ export class ReplayReceiver implements TurnMember {
       this.#unnotedFirst = this.#next
       this.#unnotedBytes = this.#bytes
       this.#unnotedSequence = this.#options.messageLog.appendedSequence
+      this.#options.messageLog.beginBatch()
       this.#options.turn.queueDirty(this)
     }
     if (this.#next < this.#firstNew) return false
