@@ -245,7 +245,9 @@ export class MirrorRun {
         const directory = which.application?.directory
         if (directory !== undefined && !this.#directories.has(directory)) {
           this.#directories.add(directory)
-          loseReferencedPublishes(this.#world, directory.references, isLosing)
+          loseReferencedPublishes(this.#world, directory.references, isLosing, (uid) =>
+            this.#cluster.fabric.onSessionBreak(uid),
+          )
         }
         this.#workload.serve(which)
       },

@@ -3,7 +3,7 @@
  *
  * REPLAY-5 A note in the message log follows the logged publishes of each turn, and has the number of the next one. A
  * number is reported only when that note is synced. So after a restart, each logged publish is either covered by the note
- * or sent again, and both only if a crash has split a turn of several megabytes (`MessageLog.beginBatch`).
+ * or sent again, and both only if a crash has separated the two despite `MessageLog.beginBatch` (decision 0071).
  * REPLAY-6 A transient publish needs no note, so a restarted node cannot know whether it has had one, and skips it.
  * REPLAY-7 A node that stops in order reports every publish that it has handled, and handles none after that. It closes
  * the lane, which discards the batches in transit, only when the peer has answered a barrier behind that report, or
