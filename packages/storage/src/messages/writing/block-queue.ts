@@ -114,7 +114,7 @@ export class BlockQueue {
     const end = block.offset + block.bytes + entryBytes
     if (end + spareBytes <= segment.capacity) return segment
     if (batch !== 'open') return this.#open(entryBytes, spareBytes)
-    segment.capacity = end // A batch lasts one turn, so it cannot keep a segment growing.
+    segment.capacity = end // A batch ends at the next flush, and its block has a limit.
     return segment
   }
 
