@@ -12,8 +12,8 @@ export const NODE_CLOCK: Clock = {
   wallMs: () => Date.now(),
   cpuMs() {
     // Linux updates a running thread's time only at each tick, and when the time of its process is read.
-    const ofProcess = process.cpuUsage()
-    const { user, system } = process.threadCpuUsage?.() ?? ofProcess // Node 20 has no time per thread.
+    process.cpuUsage()
+    const { user, system } = process.threadCpuUsage()
     return (user + system) / 1000
   },
   cpuQuotaMs() {
