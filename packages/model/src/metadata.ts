@@ -511,8 +511,8 @@ export class Metadata {
   }
 
   /** The members of the primary site, which are all members of a cluster without a standby site. */
-  *members(): Iterable<MemberRecord> {
-    for (const member of this.#state.members.values()) if (!member.isStandby) yield member
+  members(): readonly MemberRecord[] {
+    return this.#state.primaryMembers
   }
 
   *standbyMembers(): Iterable<MemberRecord> {

@@ -145,7 +145,7 @@ export class Demotions {
       deserved === undefined ? this.#health.votersWithBetterLinks() : this.#health.witnessesAgainst(self.id)
     if (candidates.length === 0) return undefined
 
-    const reachable = [...metadata.members()].filter(({ id }) => canReach(id))
+    const reachable = metadata.members().filter(({ id }) => canReach(id))
     const reachesAll = (voter: NodeId): boolean =>
       reachable.every(({ id }) => id === voter || reachableFrom(voter).includes(id))
     const matchOf = (voter: NodeId): number => node.progress(voter)?.matchIndex ?? 0

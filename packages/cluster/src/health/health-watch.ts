@@ -195,7 +195,7 @@ export class HealthWatch implements OwnDisk {
   }
 
   #isLate(node: NodeId): boolean {
-    return [...this.#host.metadata.members()].some(({ id }) => this.reportOf(id)?.lateNodes.includes(node))
+    return this.#host.metadata.members().some(({ id }) => this.reportOf(id)?.lateNodes.includes(node))
   }
 
   #logChange(own: HealthReport): void {

@@ -23,8 +23,14 @@ export class WatchedPeers {
     const { self, metadata, lanes, isStandby } = this.#host
     const isWatched = (member: MemberRecord): boolean =>
       member.id !== self.id && (needsExitEvidence(this.#host, member) || (isPair && member.role === 'disc'))
-    const watched = isStandby(self.id) ? [] : [...metadata.members()].filter(isWatched).map(({ id }) => id)
-    if (watched.join() !== this.#watched) lanes.watchExits(watched)
-    this.#watched = watched.join()
+    const watched = isStandby(self.id)
+      ? []
+      : metadata
+          .members()
+          .filter(isWatched)
+          .map(({ id }) => id)
+    const key = watched.join()
+    if (key !== this.#watched) lanes.watchExits(watched)
+    this.#watched = key
   }
 }

@@ -18,7 +18,7 @@ const COMMIT_NOTICE_MS = 300
 export function stopGracefully(host: ClusterHost, done: () => void): void {
   const { node, self } = host
   const successor = host.successor()
-  const isAlone = ![...host.metadata.members()].some(({ id, running }) => id !== self.id && running && host.runs(id))
+  const isAlone = !host.metadata.members().some(({ id, running }) => id !== self.id && running && host.runs(id))
   if (isAlone) {
     done() // The last node to stop keeps its vote and stays recorded as running.
     return

@@ -265,7 +265,8 @@ export class LeaderDuties {
   /** OUTAGE-1. The members that are listed as running in an earlier incarnation than their present one, this node included. */
   #restartedMembers(): NonNullable<Extract<Command, { kind: 'nodeDown' }>['restarted']> {
     const { metadata, detector, self } = this.#host
-    return [...metadata.members()]
+    return metadata
+      .members()
       .filter(
         ({ id, running, incarnation }) =>
           running && (id === self.id ? self.incarnation : detector.incarnation(id)) > incarnation,

@@ -286,7 +286,7 @@ export class MembershipCoordinator {
     // A standby member is never recorded as running, so only its heartbeats show that its application runs.
     if (seen !== undefined && this.#host.isStandby(id) && canReach(id)) return true
     if (seen !== undefined) return !canReach(id) && seen.isRunning && !isSeparate(seen.lineage)
-    return [...metadata.members()].some((member) => canReach(member.id) && reachableFrom(member.id).includes(id))
+    return metadata.members().some((member) => canReach(member.id) && reachableFrom(member.id).includes(id))
   }
 
   /** The stopping node waits for the response, so that its vote still counts for the changes of the voters. */
@@ -347,7 +347,7 @@ export class MembershipCoordinator {
   #endAbsences({ id: requester, lineage }: RejoinQuestion): boolean {
     const { metadata, vitals } = this.#host
     const isOfSide = (id: NodeId): boolean => id === requester || vitals(id)?.lineage === lineage
-    const absent = [...metadata.members()].filter((member) => mayMemberReturn(member) && isOfSide(member.id))
+    const absent = metadata.members().filter((member) => mayMemberReturn(member) && isOfSide(member.id))
     for (const { id, incarnation, returns } of absent)
       this.#host.propose({ kind: 'nodeDown', node: id, incarnation, returns }, () => {})
     return absent.length > 0

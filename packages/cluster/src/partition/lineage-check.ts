@@ -28,9 +28,9 @@ export class LineageCheck {
   /** See `MetadataAccess.confirmLineage`. */
   confirm(known: readonly NodeId[], done: Checked): void {
     const { self, metadata } = this.#host
-    const asked = [...metadata.members()].filter(
-      ({ id, role, running }) => id !== self.id && role === 'disc' && running && !known.includes(id),
-    )
+    const asked = metadata
+      .members()
+      .filter(({ id, role, running }) => id !== self.id && role === 'disc' && running && !known.includes(id))
     let [left, areConfirmed] = [asked.length, true]
     const checked: Checked = (isConfirmed) => {
       areConfirmed &&= isConfirmed

@@ -185,13 +185,15 @@ export class PartitionMonitor {
 
   #view(): PartitionView {
     const { self, node, metadata } = this.#host
-    const members = new Set(Array.from(metadata.members(), ({ name }) => name))
+    const members = new Set(metadata.members().map(({ name }) => name))
+    const { discNodes, hasSafePairs } = shapeOf(metadata)
     const { voters } = node.configuration
     const votersReachable = voters.filter((id) => id === self.id || this.#host.canReach(id as NodeId)).length
     return {
       isOutranked: this.#host.promotions.isOutranked,
       isDisc: self.role === 'disc',
-      ...shapeOf(metadata),
+      discNodes,
+      hasSafePairs,
       voters: voters.length,
       votersReachable,
       hasLeader: this.#isLed() || this.#host.isVoterStalled(),

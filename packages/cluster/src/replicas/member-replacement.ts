@@ -117,7 +117,7 @@ export class MemberReplacement {
     const known = blocking && this.#obstacleOf(blocking, node, isReturn)
     if (known !== undefined) return known
 
-    const members = [...metadata.members()].filter(({ id }) => runs(id))
+    const members = metadata.members().filter(({ id }) => runs(id))
     const running = members.map(({ id, incarnation, returns }) => `${id} ${incarnation} ${returns}`).join()
     const scan = this.#scans.get(node)
     const steps =

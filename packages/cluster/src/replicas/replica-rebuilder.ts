@@ -75,7 +75,7 @@ export class ReplicaRebuilder {
   }
 
   *#scanQueues(metadata: Metadata, gone: readonly NodeId[], inputs: string): Iterator<undefined> {
-    const open = [...metadata.members()].filter(({ running, isDraining }) => running && !isDraining)
+    const open = metadata.members().filter(({ running, isDraining }) => running && !isDraining)
     const openGroups = open.map(({ id }) => groupNodes(metadata, id))
     const repairs: (readonly [Command, QueueRecord])[] = []
     const replaced = replacedNodes(metadata)
@@ -155,7 +155,10 @@ export class ReplicaRebuilder {
 
 /** The running nodes that have replaced a member, and may still lack its replicas. */
 function replacedNodes(metadata: Metadata): readonly NodeName[] {
-  const names = [...metadata.members()].filter(({ running }) => running).map(({ name }) => name)
+  const names = metadata
+    .members()
+    .filter(({ running }) => running)
+    .map(({ name }) => name)
   return names.filter((name) => metadata.parameter(replacementRecord(name)) !== undefined)
 }
 

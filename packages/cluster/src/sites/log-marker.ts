@@ -7,7 +7,7 @@ import type { ClusterHost } from '../host/cluster-host.ts'
 export function appendLogMarker(host: ClusterHost): boolean {
   const { node, metadata, isDiskFull, wake } = host
   // A node with a full disk could not store the entry.
-  if (node.role !== 'leader' || [...metadata.members()].some(({ id }) => isDiskFull(id))) return false
+  if (node.role !== 'leader' || metadata.members().some(({ id }) => isDiskFull(id))) return false
 
   const members = markedMembers(metadata)
   const storedIndex = hasPlainMarkers(metadata) ? 0 : indexStoredBy(host, members)
@@ -19,7 +19,7 @@ export function appendLogMarker(host: ClusterHost): boolean {
 
 /** The running members with a Raft log on disk, except those that are exempt (MARKER-4). */
 function markedMembers(metadata: Metadata): readonly MemberRecord[] {
-  return [...metadata.members()].filter((member) => {
+  return metadata.members().filter((member) => {
     const storesLog = member.role === 'disc' || member.firstNode !== undefined
     return member.running && storesLog && !isExemptFromMarkers(metadata, member)
   })

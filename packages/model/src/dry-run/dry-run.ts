@@ -122,7 +122,7 @@ export function copyOfMembers(state: MetadataState): MetadataState {
   copy.sites = state.sites
   copy.lineages.push(...state.lineages)
   for (const flag of state.featureFlags) copy.featureFlags.add(flag)
-  for (const [id, member] of state.members) copy.members.set(id, member)
+  for (const member of state.members.values()) copy.putMember(member)
   return copy
 }
 

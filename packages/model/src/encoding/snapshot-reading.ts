@@ -133,7 +133,7 @@ function readHead(snapshot: Read<'Snapshot'>): MetadataState {
   for (const item of snapshot.proposers) restoreSession(state, embedded<'ProposerSession'>(item))
   for (const item of snapshot.members) {
     const member = records.readMember(embedded<'Member'>(item))
-    state.members.set(member.id, member)
+    state.putMember(member)
   }
   for (const item of snapshot.vhosts) {
     const vhost = records.readVhost(embedded<'AddVhost'>(item))

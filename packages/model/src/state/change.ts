@@ -281,14 +281,14 @@ export class Change {
   }
 
   addMember(member: MemberRecord): void {
-    this.state.members.set(member.id, member)
+    this.state.putMember(member)
     this.events.push({ kind: 'memberAdded', member })
   }
 
   /** `kind` is the event to emit. */
   replaceMember(kind: 'memberChanged' | 'nodeUp' | 'nodeDown', member: MemberRecord): void {
     const before = present(this.state.members.get(member.id))
-    this.state.members.set(member.id, member)
+    this.state.putMember(member)
     if (kind !== 'memberChanged' && this.state.nodeStateChanged(member.id, kind === 'nodeUp', this.index)) {
       this.state.routingGeneration = this.index
     }
@@ -296,7 +296,7 @@ export class Change {
   }
 
   removeMember(member: MemberRecord): void {
-    this.state.members.delete(member.id)
+    this.state.deleteMember(member.id)
     this.events.push({ kind: 'memberRemoved', member })
   }
 

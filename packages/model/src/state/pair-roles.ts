@@ -15,7 +15,7 @@ import { isSameMachine } from './spread.ts'
 type Place = Pick<ParameterRecord, 'component' | 'vhost' | 'name'>
 
 interface PairMetadata {
-  members(): Iterable<MemberRecord>
+  members(): readonly MemberRecord[]
   parameter(place: Place): ParameterRecord | undefined
 }
 
@@ -25,7 +25,7 @@ const UNREACHED: Place = { component: PAIR_ROLE, vhost: '', name: 'unreached' }
 
 /** The disc nodes of the primary site, oldest first. */
 export function discMembers(metadata: Pick<PairMetadata, 'members'>): readonly MemberRecord[] {
-  return [...metadata.members()].filter(({ role }) => role === 'disc')
+  return metadata.members().filter(({ role }) => role === 'disc')
 }
 
 /** The recorded arbiter. It need not be a member any more. */
@@ -36,7 +36,7 @@ export function arbiterOf(metadata: PairMetadata): NodeId | undefined {
 /** The tie-breaker or the witness. Undefined unless there are two disc nodes, of which only one continues in a partition. */
 export function pairArbiter(metadata: PairMetadata): MemberRecord | undefined {
   const arbiter = discMembers(metadata).length === 2 ? arbiterOf(metadata) : undefined
-  return [...metadata.members()].find(({ id }) => id === arbiter)
+  return metadata.members().find(({ id }) => id === arbiter)
 }
 
 /** The arbiter that the command records: null for none, and undefined if it is about something else. */
@@ -52,13 +52,15 @@ export function dueArbiter(metadata: PairMetadata): NodeId | undefined {
   if (first === undefined || second === undefined || third !== undefined) return undefined
 
   // A ram node that fails together with one of the disc nodes would only make that one the tie-breaker.
-  const witnesses = [...metadata.members()].filter(
-    (member) =>
-      member.role === 'ram' &&
-      member.running &&
-      member.firstNode === undefined &&
-      isSameMachine(member, first) === isSameMachine(member, second),
-  )
+  const witnesses = metadata
+    .members()
+    .filter(
+      (member) =>
+        member.role === 'ram' &&
+        member.running &&
+        member.firstNode === undefined &&
+        isSameMachine(member, first) === isSameMachine(member, second),
+    )
   const recorded = arbiterOf(metadata)
   const witness = witnesses.find(({ id }) => id === recorded) ?? witnesses[0]
   if (witness !== undefined) return witness.id

@@ -80,8 +80,11 @@ export class MetadataState {
   /** By `parameterKey`. */
   readonly parameters = new Map<string, ParameterRecord>()
   sites = INITIAL_SITES
+  readonly #members = new Map<NodeId, MemberRecord>()
   /** The members of both sites. */
-  readonly members = new Map<NodeId, MemberRecord>()
+  readonly members: ReadonlyMap<NodeId, MemberRecord> = this.#members
+  /** The members of the primary site; derived, because each tick of a node reads them a dozen times. */
+  primaryMembers: readonly MemberRecord[] = []
   /** The number of leaders and mirrors on each node; derived. */
   readonly #replicaCounts = new Map<NodeId, number>()
   /** The number of leaders on each node; derived. */
@@ -119,6 +122,20 @@ export class MetadataState {
   get standbySite(): string | undefined {
     for (const { site, isStandby } of this.members.values()) if (isStandby) return site
     return undefined
+  }
+
+  putMember(member: MemberRecord): void {
+    this.#members.set(member.id, member)
+    this.#derivePrimaryMembers()
+  }
+
+  deleteMember(id: NodeId): void {
+    this.#members.delete(id)
+    this.#derivePrimaryMembers()
+  }
+
+  #derivePrimaryMembers(): void {
+    this.primaryMembers = [...this.#members.values()].filter(({ isStandby }) => !isStandby)
   }
 
   memberIds(site: 'primary' | 'standby'): readonly NodeId[] {

@@ -63,7 +63,7 @@ export function canCheckMarkers({ contactCount, lastIndex, isRejoining }: Recove
 
 /** MAJORITY-4. With fewer than three disc nodes, every majority includes the newest disk. */
 export function needsMarkers(metadata: Metadata): boolean {
-  const discNodes = [...metadata.members()].filter(({ role }) => role === 'disc')
+  const discNodes = metadata.members().filter(({ role }) => role === 'disc')
   const absent = discNodes.filter(isMemberAbsent).length
   const canAppend = discNodes.length > 2 && discNodes.length - absent > 1
   const isDegraded = absent > 0 || metadata.outOfSyncCount > 0

@@ -46,7 +46,7 @@ export interface RaftEvidence {
 /** Returns the disc nodes whose logs decide. The list is empty where the rules of this file do not apply. */
 export function decidingDiscNodes(metadata: Metadata, isStandby: boolean): readonly MemberRecord[] {
   if (isStandby || !comparesRaftLogs(metadata)) return []
-  const discNodes = [...metadata.members()].filter(({ role }) => role === 'disc')
+  const discNodes = metadata.members().filter(({ role }) => role === 'disc')
   return discNodes.length < DISC_NODES_MIN ? [] : discNodes
 }
 

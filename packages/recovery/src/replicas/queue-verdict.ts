@@ -64,9 +64,7 @@ export function comparedQueues({ metadata, self, isStandby }: ClusterView): read
 /** POSITION-4. Returns the queues that may restart from this node's log while a disc node with newer data is absent. */
 export function queuesThatRestart(view: ClusterView): readonly QueueRecord[] {
   const { metadata, self, reachable } = view
-  const isAnyAbsent = [...metadata.members()].some(
-    ({ id, role }) => role === 'disc' && id !== self && !reachable.has(id),
-  )
+  const isAnyAbsent = metadata.members().some(({ id, role }) => role === 'disc' && id !== self && !reachable.has(id))
   return isAnyAbsent ? comparedQueues(view).filter((queue) => othersInSync(view, queue) === 0) : []
 }
 

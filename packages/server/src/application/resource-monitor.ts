@@ -532,7 +532,8 @@ export function otherNodes(service: MetadataService, self: NodeId): OtherNodes {
 
 /** Only reachable members count, so that a node that went down blocks no publishers. */
 function vitalsOfOthers(service: MetadataService, self: NodeId): readonly OwnVitals[] {
-  return [...service.current.members()]
+  return service.current
+    .members()
     .filter(({ id }) => id !== self && service.reachable(id))
     .flatMap(({ id }) => service.vitals(id) ?? [])
 }

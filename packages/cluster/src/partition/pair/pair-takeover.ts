@@ -87,10 +87,12 @@ export class PairTakeover {
   /** PAIR-5. The group of the other node has ended with it, and this node's group follows at once (LINEAGE-3). */
   #release(other: MemberRecord): void {
     const { self, metadata } = this.#host
-    const holders = [...metadata.members()].filter(
-      ({ role, running, firstNode }) =>
-        role === 'ram' && running && firstNode !== self.name && firstNode !== other.name,
-    )
+    const holders = metadata
+      .members()
+      .filter(
+        ({ role, running, firstNode }) =>
+          role === 'ram' && running && firstNode !== self.name && firstNode !== other.name,
+      )
     this.#continueIfAll(
       holders.map(({ id }) => id),
       (node, done) => askPeer(this.#host.requests, node, RELEASE, undefined, (answer) => done(answer.ok)),

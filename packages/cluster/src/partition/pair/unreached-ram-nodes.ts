@@ -61,10 +61,12 @@ export class UnreachedRamNodes {
   /** An additional node of a node group does not count, because it ends with its first node. */
   #candidates(): readonly MemberRecord[] {
     const { self, metadata } = this.#host
-    return [...metadata.members()].filter(
-      ({ id, role, firstNode }) =>
-        role === 'ram' && firstNode === undefined && id !== self.id && !this.#reached.has(id),
-    )
+    return metadata
+      .members()
+      .filter(
+        ({ id, role, firstNode }) =>
+          role === 'ram' && firstNode === undefined && id !== self.id && !this.#reached.has(id),
+      )
   }
 }
 
