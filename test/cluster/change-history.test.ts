@@ -192,6 +192,51 @@ describe('three nodes', () => {
       ])
   })
 
+  test('a refused HTTP request has one entry, whichever check refuses it', async () => {
+    const ask = async (user, method, path, body?) =>
+      expect((await cluster.fetch(2, path, { user, method, body })).status, path).toBeGreaterThanOrEqual(400)
+    await fill('guarded')
+    await cluster.ask(1, '/vhosts/closed', 'PUT', {})
+    await cluster.ask(1, '/users/reader', 'PUT', { password: 'reader', tags: 'management' })
+    await cluster.ask(1, '/permissions/%2F/reader', 'PUT', { configure: '', write: '', read: '' })
+
+    await ask('nobody', 'DELETE', '/queues/%2F/guarded') // Neither this nor the dry run has an entry.
+    await ask('reader', 'DELETE', '/dry-run/queues/%2F/guarded')
+    await ask('reader', 'DELETE', '/queues/%2F/guarded') // By the session.
+    await ask('reader', 'POST', '/queues/%2F/guarded/pause', {}) // By the action's permission.
+    await ask('reader', 'DELETE', '/queues/%2F/absent/contents')
+    await ask('reader', 'PUT', '/policies/%2F/guarded', { pattern: '', definition: { 'max-length': 1 } })
+    await ask('reader', 'DELETE', '/users/guest')
+    await ask('reader', 'DELETE', '/queues/closed/guarded')
+    await ask('reader', 'DELETE', '/queues/invented/guarded')
+    await ask('guest', 'PUT', '/exchanges/%2F/invalid', { durable: 'perhaps' })
+    await ask('guest', 'PUT', '/permissions/%2F/reader', { configure: '(', write: '', read: '' })
+    await ask('guest', 'PUT', '/vhosts/last', { default_queue_type: 'cat' })
+
+    const refused = async () =>
+      (await changes(2, 'outcome=refused'))
+        .filter(({ protocol }) => protocol === 'http')
+        .map(({ user, action, kind, vhost, name, error }) => `${user} ${action} ${kind} ${vhost} ${name} ${error}`)
+        .reverse()
+    await expect
+      .poll(refused, { timeout: WAIT_MS })
+      .toEqual([
+        'reader delete queue / guarded accessRefused',
+        'reader change queue / guarded accessRefused',
+        'reader purge queue / absent notFound',
+        'reader set policy / guarded accessRefused',
+        'reader delete user null guest accessRefused',
+        'reader delete queue null guarded accessRefused',
+        'reader delete queue null guarded notFound',
+        'guest create exchange / invalid rejected',
+        'guest set permission / reader invalidRegex',
+        'guest create vhost null last rejected',
+      ])
+    expect(await changes(2, 'outcome=refused&user=reader&limit=1')).toMatchObject([
+      { detail: "vhost 'invented'", address: '127.0.0.1', client: 'DELETE /api/queues/:vhost/:name' },
+    ])
+  })
+
   test('automatic deletions name their cause', async () => {
     const connection = await open(cluster.node(2).uri)
     const channel = await connection.createChannel()

@@ -16,6 +16,7 @@ import { SIGN_IN_ROUTES, SignIn } from './access/sign-in.ts'
 import type { Call } from './endpoint/call.ts'
 import type { Endpoint, HttpMethod, Resource } from './endpoint/endpoint.ts'
 import { intentOf } from './endpoint/intent.ts'
+import { recordRefusedChange } from './endpoint/refused-changes.ts'
 import { clientAddress } from './http/client-address.ts'
 import { type CorsOptions, corsHeaders, requireOwnSite } from './http/cors.ts'
 import { badRequest, HttpError, missing, notFound, unavailable } from './http/http-error.ts'
@@ -50,6 +51,9 @@ export interface ApiOptions extends SessionOptions {
   /** Default query parameters: `disable_stats` and `enable_queue_totals`. */
   readonly presets: Readonly<Record<string, string>>
 }
+
+type RoutedEndpoint = Pick<Endpoint, 'needs' | 'run' | 'withoutVhost'> & { readonly route?: string }
+type AuthenticatedRequest = Pick<Call, 'app' | 'caller' | 'request' | 'parameters' | 'intent' | 'isConsole'>
 
 const PREFIX = '/api'
 const REFERENCE_PATH = '/api/index.html'
@@ -188,7 +192,7 @@ export class Api {
   }
 
   async #run(
-    endpoint: Pick<Endpoint, 'needs' | 'run' | 'withoutVhost'> & { readonly route?: string },
+    endpoint: RoutedEndpoint,
     request: IncomingMessage,
     url: URL,
     parameters: Readonly<Record<string, string>>,
@@ -206,6 +210,24 @@ export class Api {
     this.#users.set(request, caller.user.name)
     const isConsole = request.headers[CONSOLE_HEADER] !== undefined
     if (isConsole) this.#accessDigests.set(request, accessDigest(app.metadata, caller))
+    const asked = { app, caller, request, parameters, intent, isConsole }
+    if (isReadRequest(request)) return this.#serve(endpoint, url, asked)
+
+    const client = `${request.method} ${PREFIX}${endpoint.route}`
+    return actAs(actorOf({ user: caller.user.name, protocol: 'http', address: caller.peerHost, client }), async () => {
+      try {
+        return await this.#serve(endpoint, url, asked)
+      } catch (error) {
+        recordRefusedChange(asked, `${request.method} ${endpoint.route}`, error)
+        throw error
+      }
+    })
+  }
+
+  /** Checks the tags and the vhost of an authenticated caller, and runs the endpoint. */
+  async #serve(endpoint: RoutedEndpoint, url: URL, asked: AuthenticatedRequest): Promise<Reply> {
+    const { app, caller, request, parameters, intent, isConsole } = asked
+    const { searchParams: query } = url
     requireTag(caller, 'management')
     // The read barrier makes every node reflect all changes that were committed before the request.
     await app.barrier()
@@ -243,14 +265,12 @@ export class Api {
       clearRates: () => this.#rates.clear(),
     }
     const run = async (): Promise<Reply> => {
-      const isRead = request.method === 'GET' || request.method === 'HEAD'
+      const isRead = isReadRequest(request)
       // One barrier releases many requests, which would otherwise all take their first slice in the same turn.
       if (isRead) await nextSlice()
       // A missing vhost may have been created while the client was sending the body.
       if (!hasVhost && app.metadata.vhost(vhost) !== undefined) requireVhost(app, caller, vhost)
-      const client = `${request.method} ${PREFIX}${endpoint.route}`
-      const actor = () => actorOf({ user: caller.user.name, protocol: 'http', address: caller.peerHost, client })
-      const reply = await (isRead ? endpoint.run(call) : actAs(actor(), async () => endpoint.run(call)))
+      const reply = await endpoint.run(call)
       if (!isRead || reply.kind !== 'json' || !isObject(reply.value)) return reply
       return { ...reply, value: withColumns(query)(reply.value) }
     }
@@ -280,6 +300,10 @@ export class Api {
     if (app === undefined) throw unavailable('the application is not running on this node')
     return app
   }
+}
+
+function isReadRequest({ method }: IncomingMessage): boolean {
+  return method === 'GET' || method === 'HEAD'
 }
 
 /** The maximum age of a cached response that the console accepts when it polls; 0 for other clients. */

@@ -6,6 +6,7 @@ export { type BackupFilters, catalogOf, selectionOf } from './backup/backup-sele
 export * from './backup/last-backup.ts'
 export { type PlannedRestore, planRestore } from './backup/restore-plan.ts'
 export { filterProblem } from './backup/restore-selection.ts'
+export * from './changes/report-refusal.ts'
 export * from './cluster/degraded-nodes.ts'
 export * from './cluster/failure-domains.ts'
 export { groupLogins, groupSnapshot } from './cluster/group-snapshots.ts'

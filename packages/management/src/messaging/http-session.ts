@@ -20,7 +20,7 @@ import {
 } from '@warren/codec'
 import { inputUnits, type Log, present, type Scheduler, type Timers } from '@warren/kernel'
 import { type Problem, sentence } from '@warren/model'
-import { type AppControl, siteRefusal } from '@warren/operations'
+import { type AppControl, markRefusalRecorded, siteRefusal } from '@warren/operations'
 import {
   type ClientConnection,
   type ConnectionSink,
@@ -326,7 +326,16 @@ export async function requestAsUser(
   names: RequestFields,
   run: (channel: SessionChannel, done: () => void) => void,
 ): Promise<void> {
-  await asUser(call, (session) => session.request(names, run), definitionRefused, true)
+  const request = async (session: HttpSession): Promise<void> => {
+    try {
+      await session.request(names, run)
+    } catch (error) {
+      // Only an error of the channel has a kind, and the channel has added it to the history of changes.
+      if (error instanceof BrokerRefusal && error.kind !== undefined) markRefusalRecorded()
+      throw error
+    }
+  }
+  await asUser(call, request, definitionRefused, true)
 }
 
 /** For a session that outlives the request. The caller closes it. */

@@ -2,6 +2,7 @@ import { type QueueRecord, queueSubject } from '@warren/model'
 import { currentActor } from '../node/current-actor.ts'
 import type { Place } from '../node/node-control.ts'
 import type { Outcome } from '../registry/action.ts'
+import { reportRefusal } from './report-refusal.ts'
 
 /** Records that the current operator has removed this many messages from the queue, or has failed to. Returns `outcome`. */
 export function reportPurge(
@@ -10,7 +11,8 @@ export function reportPurge(
   outcome: Outcome<number>,
   detail?: string,
 ): Outcome<number> {
-  const initiator = { actor: currentActor(), messages: outcome.ok ? outcome.value : undefined }
-  app.changes.report(queueSubject('purge', queue, detail), initiator, outcome.ok ? undefined : outcome.error.kind)
+  const subject = queueSubject('purge', queue, detail)
+  if (outcome.ok) app.changes.report(subject, { actor: currentActor(), messages: outcome.value })
+  else reportRefusal(app, subject, outcome.error.kind)
   return outcome
 }

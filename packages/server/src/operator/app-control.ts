@@ -51,6 +51,7 @@ import {
   type MembershipControl,
   type NodeTotals,
   type NodeView,
+  reportRefusal,
   type ScrapedFacts,
   type ShovelControl,
   TakenMessages,
@@ -204,7 +205,7 @@ export class RunningApp implements AppControl {
     const outcome = await new Promise<ProposeOutcome>((resolve) => metadata.propose(command, resolve, { actor }))
     if (outcome.ok || actor === undefined) return outcome
     const subject = commandSubject(command, this.metadata)
-    if (subject !== undefined) this.changes.report(subject, { actor }, outcome.error.kind)
+    if (subject !== undefined) reportRefusal(this, subject, outcome.error.kind)
     return outcome
   }
 
@@ -481,7 +482,7 @@ export class RunningApp implements AppControl {
     const outcome = await new Promise<Result<number, QueueError>>((resolve) =>
       queue.delete({ ...options, initiator }, resolve),
     )
-    if (!outcome.ok) this.changes.report(queueSubject('delete', record), initiator, outcome.error.kind)
+    if (!outcome.ok) reportRefusal(this, queueSubject('delete', record), outcome.error.kind)
     return outcome
   }
 
