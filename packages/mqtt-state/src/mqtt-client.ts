@@ -3,7 +3,7 @@
 import { withMqttOrigin } from '@warren/codec'
 import { present } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
-import { type Backpressure, type BrokerContext, interceptIncoming, whenAll } from '@warren/session'
+import { type Backpressure, type BrokerContext, interceptIncoming, type SessionError, whenAll } from '@warren/session'
 import type { ClientContext, MqttNode } from './client-context.ts'
 import { changeExpiry } from './cluster/durable-queues.ts'
 import { SessionStore } from './cluster/session-store.ts'
@@ -17,12 +17,14 @@ import type { Ticket } from './finishing-connections.ts'
 import { Inbound, type Unsent } from './inbound.ts'
 import {
   type ClaimedSession,
+  declarationOf,
   deletionOf,
   openSession,
   permittedSubscriptions,
   sessionQueues,
   sessionRefusal,
 } from './open-session.ts'
+import { reportRefusedCommand } from './refused-changes.ts'
 import type {
   MqttEnd,
   MqttOptions,
@@ -182,6 +184,8 @@ export class MqttClient implements MqttSession, ClientContext {
       const decided = ({ refusal, mayStore }: ReturnType<typeof check>): void => {
         const error = refusal ?? (will && this.#willRefusal(will))
         this.mayStoreSession = mayStore
+        if (refusal !== undefined && cleanStart)
+          reportRefusedCommand(this, sessionQueues(this).map(deletionOf).at(-1), refusal)
         if (error !== undefined) this.end(error)
         if (!this.isOpen) return
         if (cleanStart) takeOver()
@@ -241,9 +245,13 @@ export class MqttClient implements MqttSession, ClientContext {
         this.#resume(claimed)
         done()
       })
+    const refused = (error: SessionError): void => {
+      reportRefusedCommand(this, declarationOf(this), error)
+      this.end(error)
+    }
     this.permissions.decide(
       () => this.permissions.toUseQueue(this.queueNames[1]),
-      (decision) => (decision.ok ? openSession(this, 'create', created) : this.end(decision.error)),
+      (decision) => (decision.ok ? openSession(this, 'create', created) : refused(decision.error)),
     )
   }
 

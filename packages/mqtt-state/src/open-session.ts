@@ -7,6 +7,7 @@ import type { Grant, SessionError } from '@warren/session'
 import type { ClientContext } from './client-context.ts'
 import { changeExpiry, declareQuorumQueue, expiryArguments } from './cluster/durable-queues.ts'
 import type { SessionState } from './leader/session-notes.ts'
+import { reportRefusedCommand } from './refused-changes.ts'
 import type { MqttSubscription } from './rules/contract.ts'
 import { subscriptionOf } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
@@ -102,7 +103,12 @@ export function openSession(
 ): void {
   const { broker, space, clientId, expirySeconds } = client
   const name = client.queueNames[1]
-  const failed = (error: SessionError): void => client.end(error)
+  /** The change that the latest step has proposed, or would have. */
+  let asked: Command | undefined
+  const failed = (error: SessionError): void => {
+    reportRefusedCommand(client, asked, error)
+    client.end(error)
+  }
   /** The queue that this connection has declared. */
   let created: QueueRecord | undefined
   /** A declaration whose outcome is unknown may have created the queue that the next attempt finds. */
@@ -114,11 +120,13 @@ export function openSession(
       if (!isDone) again()
       else if (client.isOpen) step()
     }
-    const change = (command: Command, cause?: ChangeCause): void =>
+    const change = (command: Command, cause?: ChangeCause): void => {
+      asked = command
       propose(broker, command, { again, failed, initiator: { actor: client.session.actor, cause } }, (isChanged) => {
         if (command.kind === 'declareQueue' && isChanged) created = broker.metadata.current.queue(space.vhost, name)
         proceed(isChanged)
       })
+    }
     const catchUp = (): void =>
       broker.metadata.barrier((error) => {
         isCurrent = error === undefined
@@ -143,8 +151,9 @@ export function openSession(
       const expiry = queue !== undefined && expirySeconds > 0 ? changeExpiry(queue, expirySeconds) : undefined
       const isDeferred = client.defersQueue && queues.length === 0 && mode !== 'create'
       wasAbsent ||= queues.length === 0 && !isDeferred
+      asked = mode === 'discard' && old !== undefined ? deletionOf(old) : undefined
       if (refusal !== undefined) failed(refusal)
-      else if (mode === 'discard' && old !== undefined) change(deletionOf(old), 'clean_start')
+      else if (asked !== undefined) change(asked, 'clean_start')
       else if (queue === undefined && (expirySeconds === 0 || !client.mayStoreSession)) done(undefined)
       else if (isDeferred && !isCurrent) catchUp()
       else if (isDeferred) done(undefined)
@@ -156,7 +165,7 @@ export function openSession(
   })
 }
 
-function declarationOf({
+export function declarationOf({
   broker,
   space,
   session,

@@ -31,6 +31,7 @@ import {
   type StoredSubscription,
   withGrants,
 } from './open-session.ts'
+import { reportRefusedCommand, reportRefusedSubscriptions } from './refused-changes.ts'
 import type { MqttSubscription, SubscribeOutcome, UnsubscribeOutcome } from './rules/contract.ts'
 import { isLongFilter, isShared, sharedQueueName } from './rules/names.ts'
 import type { Decision } from './rules/permissions.ts'
@@ -144,6 +145,11 @@ export class MqttSubscriptions {
     permissions.decideEach(requested, check, (decisions) => {
       if (!this.#client.isOpen) return
       const outcomes = this.#decide(requested, decisions)
+      if (outcomes.some((outcome) => typeof outcome === 'string')) {
+        // A client that may not store its session has no queue, although it has asked for one.
+        const isPersistent = this.#queue !== undefined || !this.#client.mayStoreSession
+        reportRefusedSubscriptions(this.#client, { requested, decisions, outcomes, isPersistent })
+      }
       const granted = requested.flatMap((each, i) => {
         const [qos, decision] = [outcomes[i], decisions[i]]
         return typeof qos === 'number' && decision?.ok ? [withGrants(each, decision.value, qos)] : []
@@ -418,13 +424,16 @@ export class MqttSubscriptions {
     const { broker, session } = this.#client
     const initiator = { actor: session.actor }
     const isWanted = (): boolean => this.#client.isOpen
-    retry(broker, { subject: 'MQTT subscription', isWanted, failed: done }, (again) => {
+    let command: Command | undefined
+    const failed = (error: SessionError): void => {
+      reportRefusedCommand(this.#client, command, error)
+      done(error)
+    }
+    retry(broker, { subject: 'MQTT subscription', isWanted, failed }, (again) => {
       const step = (isVisible: boolean): void => {
-        const command = next()
+        command = next()
         if (command !== undefined)
-          propose(broker, command, { again, failed: done, initiator }, (isChanged) =>
-            isChanged ? step(true) : again(),
-          )
+          propose(broker, command, { again, failed, initiator }, (isChanged) => (isChanged ? step(true) : again()))
         else if (isVisible) done(undefined)
         else broker.metadata.whenVisible((error) => (error === undefined ? done(undefined) : again()))
       }

@@ -90,6 +90,7 @@ export class FakeNode {
       config: { ...DEFAULT_BROKER_CONFIG },
       log: { warn: vi.fn() },
       refusals: { record: vi.fn() },
+      changes: { report: vi.fn() },
       nextSerial: () => ++serial,
       releaseOwner: vi.fn((_owner, done) => done()),
       metadata: this.#metadataAccess(),

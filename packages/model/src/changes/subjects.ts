@@ -95,6 +95,11 @@ export function commandSubject(command: Command, objects: ObjectLookup): ChangeS
     case 'bind':
     case 'unbind':
       return bindingSubject(command.kind === 'bind' ? 'create' : 'delete', command, objects)
+    case 'changeBindings': {
+      // The last change stands for all. A replacement removes its former bindings first.
+      const last = command.changes.at(-1)
+      return last && commandSubject(last, objects)
+    }
     case 'setParameter':
     case 'clearParameter':
       return parameterSubject(command.kind === 'setParameter' ? 'set' : 'delete', command)
