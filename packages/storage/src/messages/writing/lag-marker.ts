@@ -1,10 +1,13 @@
 /**
  * Records that the log's user has acted on entries that a full disk could not store, so that the next start knows that
- * its notes may be outdated. The marker is the name of an empty file, because a rename needs no disk space.
+ * its notes may be outdated. The marker has two forms, and either is enough, because a full disk may refuse one of them.
+ * The name of an empty file needs no data block, which a copy-on-write file system may lack. A `LagByte` needs no change
+ * of the directory, whose sync may wait for space.
  *
  * LAG-1 After `mark` has returned true, every start finds the marker until the entries appended before are durable.
  */
 import { type Disk, DiskFullError } from '@warren/kernel'
+import type { LagByte } from './lag-byte.ts'
 
 const CURRENT = 'log.current'
 const BEHIND = 'log.behind'
@@ -14,20 +17,23 @@ export class LagMarker {
   /** Whether this start found the marker. The user of the log must then correct its notes and call `mark`. */
   readonly wasSet: boolean
   readonly #disk: Disk
+  readonly #byte: LagByte
   readonly #onFailure: (error: Error) => void
   /** Undefined until the file is created. */
   #name: MarkerName | undefined
   /** False for a name found at the start, which may be only in the OS page cache. */
   #isSynced = false
   #change: Promise<void> | undefined = undefined
+  #byteChange: Promise<void> | undefined = undefined
   #neededSequence = 0
   #isClosed = false
 
-  constructor(disk: Disk, listed: readonly string[], onFailure: (error: Error) => void) {
+  constructor(disk: Disk, listed: readonly string[], byte: LagByte, onFailure: (error: Error) => void) {
     this.#disk = disk
+    this.#byte = byte
     this.#onFailure = onFailure
     this.#name = ([BEHIND, CURRENT] as const).find((name) => listed.includes(name))
-    this.wasSet = this.#name === BEHIND
+    this.wasSet = this.#name === BEHIND || byte.wasSet
   }
 
   /** Starts to set the marker for the entries up to `sequence`, and returns true if it is durable. Callers poll. */
@@ -35,18 +41,33 @@ export class LagMarker {
     this.#neededSequence = sequence
     if (this.#name === BEHIND && this.#isSynced && this.#change === undefined) return true
     this.#changeTo(BEHIND)
+    if (this.#byte.state === 'set') return true
+    if (this.#byte.state !== 'absent') this.#changeByteTo('set')
     return false
   }
 
-  /** Call periodically. Clears the marker once the log has caught up, and creates the file while there is space. */
+  /** Call periodically. Clears the marker once the log has caught up, and creates its files while there is space. */
   maintain(durableSequence: number): void {
     if (this.#disk.isWaitingForSpace === true) return // A marker that is cleared now could not be set again.
-    if (this.#name !== CURRENT && durableSequence >= this.#neededSequence) this.#changeTo(CURRENT)
+    if (durableSequence < this.#neededSequence) return
+    if (this.#name !== CURRENT) this.#changeTo(CURRENT)
+    if (this.#byte.state !== 'clear') this.#changeByteTo('clear')
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#change
+    await this.#byteChange
+  }
+
+  #changeByteTo(value: 'set' | 'clear'): void {
+    if (this.#byteChange !== undefined || this.#isClosed) return
+    this.#byteChange = this.#byte
+      .store(value)
+      .catch((error: Error) => this.#fail(error))
+      .finally(() => {
+        this.#byteChange = undefined
+      })
   }
 
   #changeTo(name: MarkerName): void {
@@ -54,12 +75,16 @@ export class LagMarker {
     this.#change = this.#store(name)
       .catch((cause: unknown) => {
         if (cause instanceof DiskFullError) return // The next call tries again.
-        this.#isClosed = true
-        this.#onFailure(new Error(`writing the file ${name} failed`, { cause }))
+        this.#fail(new Error(`writing the file ${name} failed`, { cause }))
       })
       .finally(() => {
         this.#change = undefined
       })
+  }
+
+  #fail(error: Error): void {
+    this.#isClosed = true
+    this.#onFailure(error)
   }
 
   async #store(name: MarkerName): Promise<void> {

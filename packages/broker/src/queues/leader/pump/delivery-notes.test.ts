@@ -1,7 +1,7 @@
 /** What is marked redelivered after a restart and after a failover: all that somebody may have seen, and nothing else. */
 
 import { MemoryDisk } from '@warren/fakes'
-import type { Incarnation, NodeId, PolicyName, QueueUid } from '@warren/kernel'
+import { DiskFullError, type Incarnation, type NodeId, type PolicyName, type QueueUid } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
 import { consume, get, QueueCluster, TestSink, VHOST } from '../../../../test-support/queue-cluster.ts'
 
@@ -218,6 +218,34 @@ test('a log whose next segment waits for the sync of its directory is full, and 
   await pass(cluster, 30)
   expect(sink.seen).toEqual(['m0', 'm1'])
   expect(messageLog.isDiskFull).toBe(true)
+})
+
+describe('a log that has never been behind, on a disk that is too full to change the directory', () => {
+  const FAULTS = {
+    'the sync of the next segment waits': { isWaitingForSpace: true, syncDirectory: () => new Promise(() => {}) },
+    'no file can be created or renamed': { bytesMax: 0, rename: () => Promise.reject(new DiskFullError('ENOSPC')) },
+  }
+
+  test.each(Object.entries(FAULTS))('delivers while %s, and marks that after a power loss', async (_name, fault) => {
+    const { cluster, uid, queue } = await open()
+    await publish(cluster, uid, 3)
+    await maintain(cluster)
+    const { disk, messageLog } = cluster.node(a)
+    Object.assign(disk, fault)
+    for (const text of ['y', 'z']) cluster.publish(a, [queue], text, { bytes: 2_000_000 })
+    await cluster.quiet()
+    expect(messageLog.isDiskFull).toBe(true)
+
+    const sink = new TestSink(2)
+    consume(queue, sink, { prefetch: 2 })
+    await pass(cluster, 30)
+    expect(sink.seen).toEqual(['m0', 'm1'])
+
+    const stored = leftBehind(disk)
+    if (stored.files.has('log.behind')) await stored.rename('log.behind', 'log.current') // The rename was not synced.
+    await restart(cluster, stored)
+    expect(await cluster.texts(cluster.handle(a, uid), 2)).toEqual(['m0*', 'm1*'])
+  })
 })
 
 test('whoever looks behind a consumer finds what that one was to get gone', async () => {
