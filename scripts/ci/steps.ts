@@ -181,7 +181,7 @@ function deploymentSteps(): JobStep[] {
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),
     soak('ten-nodes --quiet-seconds 0 --haproxy', { seconds: 90, when: ['deploy/haproxy.cfg'], needs: ['debian'] }),
     soak('zones', { seconds: 120, needs: ['debian'] }),
-    soak('drill', { seconds: 180, when: ALERT_FILES, needs: ['debian'] }),
+    soak('drill', { seconds: 230, when: ALERT_FILES, needs: ['debian'] }),
     soak('standby', { seconds: 120, when: ['packages/standby/', 'packages/docs/standby-site.md'], needs: ['debian'] }),
   ]
 }

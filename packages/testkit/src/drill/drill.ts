@@ -1,11 +1,12 @@
 /**
- * The operator's drill. Under confirmed load, it causes three incidents. Each must raise its alerts and no unrelated
+ * The operator's drill. Under confirmed load, it causes five incidents. Each must raise its alerts and no unrelated
  * ones, and the commands of the runbook must clear them. No confirmed message may be lost.
  */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { open } from '../clients/index.ts'
 import { type LocalNode, until } from '../nodes/index.ts'
 import { ZoneLoad } from '../zones/index.ts'
 import { type DrillSite, OUTBOX, QUEUES, withSite } from './drill-site.ts'
@@ -18,6 +19,8 @@ const ALERT_MS = 180_000
 const READMISSION_MS = 90_000
 /** The alert needs about 30 s at this rate, and the disk alarm about 80 s. */
 const FILL_BYTES_PER_SECOND = 4 * 1024 * 1024
+/** Above the ten dead-lettered messages from which a queue counts as growing. */
+const ORDER_COUNT = 20
 /** The metric covers an unscaled minute, so one stall on a busy machine would fire this alert. */
 const UNSCALED = 'BrokerEventLoopStalled'
 
@@ -29,6 +32,8 @@ interface Incident {
 }
 
 const INCIDENTS: readonly Incident[] = [
+  { title: 'a queue discards messages', sideEffects: [], run: overflowQueue },
+  { title: 'a dead-letter queue grows', sideEffects: [], run: rejectOrders },
   { title: 'a node is killed and replaced', sideEffects: [], run: replaceNode },
   {
     title: "a shovel's destination stops",
@@ -81,6 +86,55 @@ export function runDrill(log: (line: string) => void): Promise<{ confirmed: numb
     const confirmed = [...load.ledger.values(), ...exports.ledger.values()].filter((one) => one.isConfirmed).length
     return { confirmed, seconds: seconds() }
   })
+}
+
+async function overflowQueue(drill: Drill): Promise<void> {
+  const { first, second } = drill.site
+  const connection = await open(second.uri)
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue('latest', { maxLength: 1 })
+  for (const messageId of ['dropped', 'kept']) channel.sendToQueue('latest', Buffer.from('price'), { messageId })
+  await channel.waitForConfirms()
+  await channel.consume('latest', () => {}, { noAck: true }) // The queue would otherwise also count as abandoned.
+
+  const alert = 'BrokerQueueDiscarding'
+  await drill.raises(alert)
+  assert.match(await drill.follow(alert, first, 'list_findings'), /\/: latest\t/)
+  assert.match(await drill.follow(alert, first, 'find_message', '--message-id', 'dropped'), /\tdropped\tlatest\t/)
+  // The finding lasts for five unscaled minutes after the last drop, so only a mute clears it in time.
+  await drill.follow(alert, first, 'mute_finding messages_discarded', 'latest')
+  await drill.clears(alert)
+  await channel.deleteQueue('latest')
+  await connection.close()
+}
+
+async function rejectOrders(drill: Drill): Promise<void> {
+  const { first, second } = drill.site
+  const connection = await open(second.uri)
+  const channel = await connection.createConfirmChannel()
+  await channel.assertQueue('failed-orders')
+  await channel.assertQueue('orders', { deadLetterExchange: '', deadLetterRoutingKey: 'failed-orders' })
+  let isFixed = false
+  let processedCount = 0
+  await channel.consume('orders', (order) => {
+    if (order === null) return
+    if (isFixed) {
+      channel.ack(order)
+      processedCount += 1
+    } else channel.reject(order, false)
+  })
+  for (let i = 0; i < ORDER_COUNT; i += 1) channel.sendToQueue('orders', Buffer.from('order'), { persistent: true })
+  await channel.waitForConfirms()
+
+  const alert = 'BrokerDeadLettersGrowing'
+  await drill.raises(alert)
+  assert.match(await drill.follow(alert, first, 'list_findings'), /\/: failed-orders\t/)
+  assert.match(await drill.follow(alert, first, 'list_messages', 'failed-orders', 'properties'), /rejected/)
+  isFixed = true
+  await drill.follow(alert, first, 'redrive', 'failed-orders')
+  await drill.clears(alert)
+  await until('every order is processed', () => processedCount === ORDER_COUNT)
+  await connection.close()
 }
 
 async function replaceNode(drill: Drill): Promise<void> {
