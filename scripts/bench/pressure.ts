@@ -11,6 +11,8 @@ import { readFlags, stop, wholeNumber } from '../command-line.ts'
 import { StallWatch } from './scale/stall-watch.ts'
 
 const HELD = 1_000_000
+const SEARCHED = 1_000_000
+const SEARCH_PAIRS = 3
 const MIRRORED = 2_000_000
 const STOPPED_MS = 8_000
 /** A deletion is confirmed before its messages have been released. */
@@ -19,7 +21,7 @@ const PHASE_MS_MAX = 300_000
 const LARGE_BYTES = 100 * 1024 * 1024
 /** A message is paged out after three idle seconds. Listing its queue reads it, which restarts that time. */
 const IDLE_MS = 4_000
-const PARTS = ['consumers', 'replicas', 'large']
+const PARTS = ['consumers', 'replicas', 'large', 'search']
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000']
 
 const USAGE = `Usage: npm run bench -- pressure [--messages N] [--size BYTES] [--only ${PARTS.join('|')}]
@@ -44,6 +46,7 @@ try {
   if (parts.includes('large')) await changedLargeMessages()
   if (parts.includes('consumers')) await consumers()
   if (parts.includes('replicas')) await replicas()
+  if (parts.includes('search')) await search()
 } finally {
   await watch.stop()
   await cluster.close()
@@ -172,6 +175,32 @@ async function replicas(): Promise<void> {
   })
 }
 
+/** Pairs of phases without and with searches, so that the other queue's p99 can be compared beside the same backlog. */
+async function search(): Promise<void> {
+  const queue = 'searched'
+  await fill(queue, SEARCHED, ['--properties'])
+  const connection = await connect(home.uri)
+  const channel = await connection.createConfirmChannel()
+  channel.sendToQueue(queue, Buffer.from('last'), { messageId: 'last', persistent: true })
+  await channel.waitForConfirms()
+  await connection.close()
+
+  const searchRepeatedly = async (): Promise<void> => {
+    const startedMs = performance.now()
+    let searches = 0
+    for (; performance.now() - startedMs < STOPPED_MS; searches += 1) {
+      const answer = await home.control('find_message', [], PHASE_MS_MAX, { 'message-id': 'last', seconds: 45 })
+      if (answer?.rows.length !== 1) throw new Error('the search has not reached the last message')
+    }
+    console.error(`${searches} searches, ${Math.round((performance.now() - startedMs) / searches)} ms each`)
+  }
+  for (let pair = 0; pair < SEARCH_PAIRS; pair += 1) {
+    await phase('no search', home, () => sleep(STOPPED_MS))
+    await phase(`${SEARCHED} messages are searched by id`, home, searchRepeatedly)
+  }
+  await home.control('delete_queue', [queue], PHASE_MS_MAX)
+}
+
 /** `beside` is the node that serves the other queue during the phase. */
 async function phase(name: string, beside: LocalNode | undefined, action: () => Promise<unknown>): Promise<void> {
   const highestMib = cluster.nodes.map(() => 0)
@@ -194,8 +223,8 @@ async function phase(name: string, beside: LocalNode | undefined, action: () => 
   console.error(`    memory at most ${highestMib.map(Math.round).join(' / ')} MiB${noticed}`)
 }
 
-async function fill(queue: string, count: number): Promise<void> {
-  const load = ['--consumers', '0', '--size', flags.size, '--persistent', '--confirm', '2000']
+async function fill(queue: string, count: number, options: readonly string[] = []): Promise<void> {
+  const load = ['--consumers', '0', '--size', flags.size, '--persistent', '--confirm', '2000', ...options]
   const filling = [...on(home, queue), ...load, '--messages', String(count)]
   await phase(`${count} messages come`, home, () => runPerf(filling).done)
 }

@@ -169,8 +169,13 @@ export class LocalNode {
   }
 
   /** Sends a ctl command without starting ctl. Returns undefined if it fails. */
-  control(command: string, args: readonly string[], timeoutMs = 10_000): Promise<ControlAnswer | undefined> {
-    return this.#execute({ command, arguments: args, options: {} }, timeoutMs)
+  control(
+    command: string,
+    args: readonly string[],
+    timeoutMs = 10_000,
+    options: Readonly<Record<string, string | number>> = {},
+  ): Promise<ControlAnswer | undefined> {
+    return this.#execute({ command, arguments: args, options }, timeoutMs)
   }
 
   /** Sends a list command with these columns without starting ctl. Returns undefined if it fails. */
