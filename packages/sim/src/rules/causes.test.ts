@@ -68,6 +68,15 @@ async function remoteQueue() {
   return { ...healthy, leader, other }
 }
 
+test("a policy's min-in-sync explains a nack that names its queue without a uid, as a peer's answer does", async () => {
+  const { cluster, vhost, refuse } = await healthyNode()
+  const definition = JSON.stringify({ 'ha-mode': 'all', 'min-in-sync': 2 })
+  const policy = { vhost: 'v', name: 'p', pattern: '^q$', applyTo: 'queues', priority: 0, definition }
+  await cluster.commit([vhost.declaration('q'), vhost.declaration('other'), { kind: 'setPolicy', ...policy }])
+  await refuse('tooFewReplicas')
+  await expect(refuse('tooFewReplicas', { queue: 'other' })).rejects.toThrow('SIM-CAUSE-2')
+})
+
 test('the start of a cluster is no fault', async () => {
   const { check, refuse } = await remoteQueue()
   expect(check.report.excusedPercent).toBe(0)

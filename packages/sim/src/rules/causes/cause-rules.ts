@@ -11,10 +11,12 @@ import {
   assertNever,
   CAUSES,
   type Cause,
+  type QueueName,
   type QueueUid,
   type RefusalEvent,
   type RefusalOutcome,
   type RefusedQueue,
+  type VhostName,
 } from '@warren/kernel'
 import type { QueueRecord, QueueSettings } from '@warren/model'
 import { DEFAULT_BROKER_CONFIG, UNSENT_NACK } from '@warren/session'
@@ -194,8 +196,7 @@ export class CauseCheck {
   #followsFromChoice(host: SimBroker, event: RefusalEvent): boolean {
     const { cause } = event
     const outcome = outcomeOf(event)
-    const queue: RecordedQueue | undefined = event.queue
-    if (cause === 'tooFewReplicas') return outcome === 'nack' && this.#minimums.isChosen(queue?.uid)
+    if (cause === 'tooFewReplicas') return outcome === 'nack' && this.#minimums.isChosen(uidOf(host, event.queue))
 
     // A planned move redelivers the unacknowledged messages too, and only one commit may settle each.
     const { causes, outcomes, afterMs }: CauseRow = CAUSE_TABLE.redeliveredInCommit
@@ -228,4 +229,10 @@ function isDeleted(host: SimBroker, queue: RecordedQueue): boolean {
  */
 function isAbandonedInAlarm({ cause, outcome }: RefusalEvent): boolean {
   return cause === 'resourceAlarm' && outcome === 'drop'
+}
+
+/** A refusal that another node has reported names its queue without the uid. */
+function uidOf(host: SimBroker, queue: RecordedQueue | undefined): QueueUid | undefined {
+  if (queue === undefined) return undefined
+  return queue.uid ?? host.metadata().queue(queue.vhost as VhostName, queue.name as QueueName)?.uid
 }
