@@ -18,7 +18,7 @@ const CAPABILITIES = {
   },
   sharedInheritances: {
     flag: WARREN_0_8,
-    without: 'If a queue moves twice at once, a publish may be nacked, or stored twice if it has no confirm.',
+    without: 'If two moves at once involve an older node, a publish may be nacked, or stored twice without a confirm.',
   },
   resentStreamBatches: {
     flag: WARREN_0_8,

@@ -113,7 +113,7 @@ export class ReplicationSessions {
     const alive = this.#queue.storedRuns()
     const sent = notes.all({ skipsReturns }).map(sureNote)
     const { inheritedText } = notes.producers
-    if (inheritedText !== '' && this.#host.sharesInheritances()) sent.push([NOTES.inherited, inheritedText])
+    if (inheritedText !== '' && this.#host.sharesInheritances(node)) sent.push([NOTES.inherited, inheritedText])
     writeMirrorOpen(lane.writer, this.#queue, this.#sessionNumbers(node), alive, notes.producers.since, sent)
     lane.scheduleFlush()
   }

@@ -20,10 +20,10 @@ import {
 import {
   awaitsRelease,
   hasAppliedMirrors,
-  hasCapability,
   hasCompleteCopy,
   type MetadataEvent,
   type QueueRecord,
+  supportsCapability,
 } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
@@ -159,7 +159,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      sharesInheritances: () => hasCapability(options.metadata.current.featureFlags, 'sharedInheritances'),
+      sharesInheritances: (node) => supportsCapability(options.metadata.current.member(node), 'sharedInheritances'),
       fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,

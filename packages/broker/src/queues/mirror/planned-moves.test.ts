@@ -1,0 +1,69 @@
+/** Planned moves of a leader only delay publishes, whatever the mirrors are doing. Over whole brokers in memory. */
+import type { NodeId } from '@warren/kernel'
+import { flagFor } from '@warren/model'
+import { expect, test } from 'vitest'
+import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
+import { consumeOf } from '../../../../amqp/test-support/test-client.ts'
+
+const [a, b, c] = ['a', 'b', 'c'] as NodeId[]
+
+/** Queue `q` is led by `a`, and mirrored by `b` and `c`. A publisher with confirms is connected to `publisherNode`. */
+async function open({ publisherNode = a, queueArguments = [], beforeDeclaring = (_: BrokerCluster) => {} } = {}) {
+  const cluster = await BrokerCluster.open([a, b, c])
+  beforeDeclaring(cluster)
+  const flags = { durable: true, autoDelete: false, exclusive: false, serverNamed: false }
+  const placement = { leader: a, mirrors: [b, c] }
+  await cluster.commit({
+    kind: 'declareQueue',
+    vhost: '/',
+    name: 'q',
+    arguments: queueArguments,
+    ...flags,
+    ...placement,
+  })
+  const record = () => cluster.node(b).metadata.current.queue('/', 'q')
+  const { uid } = record()
+  const client = await cluster.open(publisherNode)
+  await client.channel(1)
+  client.send(1, { kind: 'confirm.select', noWait: true })
+  await client.all()
+
+  async function publish(body: string): Promise<void> {
+    client.publish(1, 'q', body, { properties: { deliveryMode: 2 } })
+    await cluster.quiet()
+  }
+  async function transfer(to: NodeId): Promise<void> {
+    cluster.shared.commit({ kind: 'transferLeader', uid, to })
+    await cluster.quiet()
+    expect(cluster.node(to).metadata.current.queueByUid(uid).leader).toBe(to)
+  }
+  /** Releases every lane, and returns the publisher's answers since the last call. */
+  async function answers(): Promise<string[]> {
+    for (const from of [a, b, c]) for (const to of [a, b, c]) cluster.network.port(from).release(to)
+    await cluster.pass(1000)
+    return (await client.all()).map(({ method }) => `${method.kind} ${method.deliveryTag}`)
+  }
+  /** Consumes the messages of the queue. */
+  async function bodies(): Promise<string[]> {
+    const consumer = await cluster.open(b)
+    await consumer.channel(1)
+    await consumer.call(1, consumeOf('q', 'reader', { noAck: true }))
+    return (await consumer.all()).map(({ body }) => String(body))
+  }
+  const hold = (from: NodeId, to: NodeId): void => cluster.network.port(from).hold(to)
+  return { cluster, uid, record, publish, transfer, answers, bodies, hold }
+}
+
+test('two moves at once need no feature flag between nodes of this release (FORWARD-1)', async () => {
+  const { cluster, publish, transfer, answers, bodies, hold } = await open()
+  for (const { metadata } of cluster.nodes) metadata.current.featureFlags.delete(flagFor('sharedInheritances'))
+  hold(b, a)
+  await publish('one')
+  cluster.node(a).metadata.isLagging = true
+  await transfer(b)
+  await transfer(c)
+  cluster.node(a).metadata.isLagging = false
+
+  expect(await answers()).toEqual(['basic.ack 1'])
+  expect(await bodies()).toEqual(['one'])
+})
