@@ -10,10 +10,13 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
     'knows-only-the-previous-leader': ['.slice(-INHERITANCES_MAX)', '.slice(-1)', 'FORWARD-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
-    'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(epoch, alive)', 'false', 'DEFERRED-1'],
+    'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(alive)', 'false', 'DEFERRED-1'],
   }),
-  ...faultsIn('moves', `${QUEUES}/mirror/replica.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
-    'promotes-a-waking-mirror-with-a-gap': [' || this.#hasJustWoken', '', 'DEFERRED-1'],
+  ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'refers-to-a-deferred-session': ['!progress.isInSync && this.#syncSet.isAwaited(node)', 'false', 'DEFERRED-3'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'forgets-the-first-leader': ['node === formerLeader || (', '(', 'MIRROR-6'],

@@ -67,6 +67,7 @@ async function reopenedWithoutMessage(): Promise<BrokerCluster> {
   cluster.network.connect(a, b)
   const [record] = cluster.node(b).metadata.current.queues(QUEUE.vhost)
   const replica = record && cluster.node(b).broker.directory.replica(record.uid)
+  vi.spyOn(present(replica), 'wouldGetGap').mockReturnValue(false) // As if the session could not be deferred (DEFERRED-2).
   const session = replica?.session
   while (replica?.session === session) await cluster.step()
   cluster.network.port(a).hold(b)

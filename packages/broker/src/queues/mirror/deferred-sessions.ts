@@ -1,12 +1,14 @@
 /**
- * Keeps the replicas that may be promoted without gaps while they catch up with a new leader. Such a replica may lack the
- * last messages that the new leader has of the previous one, and the new leader sends those while it already sends new
- * messages. If it were promoted with a gap, it could neither tell which resent publishes it has, nor keep their order.
+ * Keeps the replicas that may be promoted without gaps while they catch up. Such a replica may lack the last messages from
+ * before a change of the leader, or from a session that has broken. The leader sends those while it already sends new
+ * messages. If the replica were promoted with a gap, it could neither tell which resent publishes it has, nor keep their order.
  *
  * DEFERRED-1 Such a replica reports its messages at once, but applies the session's records only when the missing messages
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
  * DEFERRED-2 The records are applied earlier if their memory is refused, if the replica can no longer be promoted, or if a
  * consumer needs one of their messages. They are dropped if their session has ended.
+ * DEFERRED-3 A leader sends no reference to a mirror that confirms wait for, until that mirror has caught up. A delivery's
+ * reference would have the records applied early, and a missed publish (REFERENCE-3) would end them halfway.
  */
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 

@@ -101,6 +101,7 @@ test('a reference that is lost with its lane is replaced by the content', async 
   await publish(['one', 'two'])
   cluster.network.break('a', 'b')
   cluster.network.connect('a', 'b')
+  await cluster.quiet() // The mirror gets no reference while it catches up (DEFERRED-3).
   await publish(['three'])
 
   expect(tracker.state).toBe('aaa')

@@ -205,7 +205,8 @@ export class MirrorLeader implements TimedLeader {
 
   /** Hot. Whether the node's replica will have the message by the time it reads what is written to its lane now. */
   isAt(node: NodeId, index: LogIndex): boolean {
-    return this.#mirrors.get(node)?.hasBeenSent(index) === true
+    const progress = this.#mirrors.get(node)
+    return progress?.hasBeenSent(index) === true && !this.#sessions.mayBeDeferred(node, progress)
   }
 
   /** The other members of the sync set that have the message. `untold` if none has reported it but one may have it. */

@@ -1,7 +1,7 @@
 /** Planned moves of a leader only delay publishes, whatever the mirrors are doing. Over whole brokers in memory. */
 import type { NodeId } from '@warren/kernel'
 import { flagFor } from '@warren/model'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf } from '../../../../amqp/test-support/test-client.ts'
 
@@ -66,4 +66,69 @@ test('two moves at once need no feature flag between nodes of this release (FORW
 
   expect(await answers()).toEqual(['basic.ack 1'])
   expect(await bodies()).toEqual(['one'])
+})
+
+describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
+  /** The session ends without its lane, as after a missed reference. `c` misses `one`, and starts to catch up. */
+  async function restartSession({ cluster, uid, publish, hold }: Awaited<ReturnType<typeof open>>): Promise<void> {
+    const { mirrors } = cluster.node(a).broker.directory.localQueue(uid)
+    mirrors.closed(c)
+    await publish('one')
+    hold(c, a)
+    mirrors.ensureSession(c)
+    await cluster.quiet()
+  }
+
+  test('after a broken session', async () => {
+    const queue = await open()
+    await restartSession(queue)
+    await queue.publish('two')
+    await queue.transfer(c)
+
+    expect(await queue.answers()).toEqual(['basic.ack 2'])
+    expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+
+  test('before the mirror knows that it has joined the sync set', async () => {
+    const queue = await open()
+    const { cluster, uid, record, hold } = queue
+    hold(c, a)
+    await cluster.commit({ kind: 'shrinkSyncSet', uid, epoch: 1, node: c })
+    cluster.node(c).metadata.isLagging = true
+    await queue.answers()
+    expect(record().syncSet).toContain(c)
+    await restartSession(queue)
+    await queue.publish('two')
+    cluster.node(c).metadata.isLagging = false
+    await queue.transfer(c)
+
+    expect(await queue.answers()).toEqual(['basic.ack 2'])
+    expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+
+  test('while its node has a consumer (DEFERRED-3)', async () => {
+    const queue = await open()
+    const consumer = await queue.cluster.open(c)
+    await consumer.channel(1)
+    await consumer.call(1, consumeOf('q', 'worker'))
+    await restartSession(queue)
+    await queue.publish('two')
+    expect((await consumer.all()).map(({ body }) => String(body))).toEqual(['one', 'two'])
+    await queue.transfer(c)
+
+    expect(await queue.answers()).toEqual(['basic.ack 2'])
+  })
+
+  test('while its node publishes, the mirror gets no reference that it could miss (DEFERRED-3)', async () => {
+    const { cluster, uid, publish, answers, hold } = await open({ publisherNode: c })
+    await publish('one')
+    const { counts } = cluster.node(c).broker.directory.references
+    expect(counts.resolved).toBe(1)
+    hold(a, c)
+    cluster.node(a).broker.directory.localQueue(uid).mirrors.restartSession(c)
+    await publish('two')
+
+    expect(await answers()).toEqual(['basic.ack 1', 'basic.ack 2'])
+    expect(counts.resolved).toBe(1)
+  })
 })

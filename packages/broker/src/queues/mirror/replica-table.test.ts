@@ -3,7 +3,7 @@
 import { ManualTime } from '@warren/fakes'
 import { headArrival, SILENT_LOG, WORK } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
-import { describe, expect, test, vi } from 'vitest'
+import { beforeEach, describe, expect, test, vi } from 'vitest'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import {
   headAndContent,
@@ -21,6 +21,7 @@ import { Turn } from '../../turn.ts'
 import { MirrorRegistry } from '../directory/roles/mirror-registry.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import * as wire from '../records/wire/mirror-codec.ts'
+import { Replica } from './replica.ts'
 import { OPEN_REPLICA_BYTES } from './replica-table.ts'
 
 const QUEUE = recordWith({ epoch: 2, mirrors: [B], syncSet: [A, B] })
@@ -29,6 +30,12 @@ const QUORUM = { settings: { type: 'quorum' } }
 const PRODUCER = ['producer 1 c', '1 0']
 const noteList = (notes) => [u32(notes.length), ...notes.flat().map(longstr)]
 const requeued = (index, text = '1') => [`${NOTES.returns}${index}`, text]
+
+// These tests concern the records of a session once they are applied. planned-moves.test.ts covers their deferral.
+beforeEach(() => {
+  const spy = vi.spyOn(Replica.prototype, 'wouldGetGap').mockReturnValue(false)
+  return () => spy.mockRestore()
+})
 
 function memoryLog() {
   const notes = new Map()

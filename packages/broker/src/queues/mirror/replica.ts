@@ -81,8 +81,6 @@ export class Replica implements TurnMember {
   session = 0
   /** False once the session's lane has closed, or its leader has ended it or been replaced (SLEEP-3). */
   hasSession = false
-  /** The replica has had no session since it was dormant. */
-  #hasJustWoken = false
   /** Transient messages are logged too. */
   isAlwaysDurable: boolean
   notes: QueueNotes
@@ -230,7 +228,6 @@ export class Replica implements TurnMember {
     this.notes.recover(dormant.notesIn(this.#host.messageLog))
     if (dormant.producers !== undefined) this.notes.producers = ProducerTable.unpack(dormant.producers)
     this.#producers = new ReplicaProducers(this.notes, dormant.announcedEpoch)
-    this.#hasJustWoken = true
     this.#watermark = dormant.watermarkText
 
     this.#epoch = dormant.epoch
@@ -242,7 +239,7 @@ export class Replica implements TurnMember {
 
   /** SLEEP-1. False if the replica still needs something from its leader. */
   get canSleep(): boolean {
-    return this.#producers.completeEpoch === this.#epoch && !this.#messages.hasDamaged && this.#reused === undefined
+    return this.wasSynchronised && !this.#messages.hasDamaged && this.#reused === undefined
   }
 
   /** Closes a replica for which `canSleep` is true, and returns its dormant form. */
@@ -296,12 +293,15 @@ export class Replica implements TurnMember {
     })
   }
 
-  /** DEFERRED-1. Whether the session of a new or woken leader would cause the first gap in the replica's messages. */
-  wouldGetGap(epoch: Epoch, alive: IndexRuns): boolean {
-    const { completeEpoch } = this.#producers
-    const hasNoGap = completeEpoch > 0 && this.#reused === undefined
-    const isFirstSession = completeEpoch < epoch || this.#hasJustWoken
-    return hasNoGap && isFirstSession && alive.without(this.#messages.runs()).size > 0
+  /** Whether the replica has had all messages of its current leader, so that this leader may add it to the sync set. */
+  get wasSynchronised(): boolean {
+    return this.#producers.completeEpoch === this.#epoch
+  }
+
+  /** DEFERRED-1. Whether a session whose leader has the messages `alive` would cause the replica's first gap. */
+  wouldGetGap(alive: IndexRuns): boolean {
+    const hasNoGap = this.#producers.completeEpoch > 0 && this.#reused === undefined
+    return hasNoGap && alive.without(this.#messages.runs()).size > 0
   }
 
   /** Starts a replication session. Drops the messages that the leader no longer has, and returns the remaining ones. */
@@ -310,7 +310,6 @@ export class Replica implements TurnMember {
     const { alive, notes } = opened
     this.session = opened.session
     this.hasSession = true
-    this.#hasJustWoken = false
     this.#leader = leader
     this.#epoch = epoch
     if (this.#reused === undefined) this.#sourceEpoch = epoch

@@ -171,13 +171,18 @@ export class ReplicationSessions {
       }
 
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
-      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX)
+      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && !this.mayBeDeferred(node, progress))
         writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.scheduleFlush()
       if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node
     }
     return congested
+  }
+
+  /** Hot. DEFERRED-3. Whether the mirror may not have applied the records of its session yet. */
+  mayBeDeferred(node: NodeId, progress: MirrorProgress): boolean {
+    return !progress.isInSync && this.#syncSet.isAwaited(node)
   }
 
   sendNote(note: Note, index: LogIndex): void {

@@ -501,8 +501,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
-    const isDeferred =
-      epoch === replica.epoch && hasCompleteCopy(record, this.nodeId) && replica.wouldGetGap(epoch, alive)
+    // A synchronised replica may have joined the sync set in a command that this node has yet to apply.
+    const mayBePromoted = hasCompleteCopy(record, this.nodeId) || replica.wasSynchronised
+    const isDeferred = epoch === replica.epoch && mayBePromoted && replica.wouldGetGap(alive)
     if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs })
     const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
