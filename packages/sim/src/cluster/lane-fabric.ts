@@ -2,7 +2,7 @@
  * Drives a `LaneNetwork` at random. Batches arrive in order and late. Cuts and stopped processes stall a lane and fill
  * its window. A lane breaks at one or both ends, at once or later, and reconnects.
  */
-import type { NodeId, QueueUid } from '@warren/kernel'
+import type { NodeId } from '@warren/kernel'
 import type { SimNetwork } from '../network/sim-network.ts'
 import type { SimProcess } from '../process/sim-process.ts'
 import type { World } from '../world/world.ts'
@@ -22,8 +22,6 @@ export class LaneFabric {
   onConnected: (a: NodeId, b: NodeId) => void = () => {}
   /** `break` has broken the lane between the two nodes. */
   onBreak: (a: NodeId, b: NodeId) => void = () => {}
-  /** A workload has ended a replication session of the queue, as a broken lane would, but has left the lane open. */
-  onSessionBreak: (uid: QueueUid) => void = () => {}
   /** Two nodes that can reach each other reconnect within this time. */
   reconnectMs = RECONNECT_MS
   /** This node receives no batches, so its replicas fall behind while its Raft log stays current. */

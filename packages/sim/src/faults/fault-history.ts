@@ -23,7 +23,6 @@ import type { World } from '../world/world.ts'
  * - `recovery`: after an outage of its machine or of a majority, the node does not serve yet, the cluster counts it as down, or
  *   the sides of a partition have yet to merge.
  * - `laneBreak`: of a pair of nodes. Their data lane was broken.
- * - `sessionBreak`: of a queue. The simulator has ended the replication session of one mirror.
  * - `queueDown`, `catchUp`: of a queue. After a fault of a replica, it has no leader yet, or too few replicas in sync.
  * - `aging`: of a queue. The simulator has skipped its indexes, which stands for hours without a metadata quorum.
  */
@@ -39,7 +38,6 @@ export type Fault =
   | 'corruption'
   | 'recovery'
   | 'laneBreak'
-  | 'sessionBreak'
   | 'queueDown'
   | 'catchUp'
   | 'aging'
@@ -91,10 +89,6 @@ export class FaultHistory {
     this.#world = world
     this.#cluster = cluster
     cluster.fabric.onBreak = (a, b) => this.#record('laneBreak', placeOfLane(this.placeOf(a), this.placeOf(b)))
-    cluster.fabric.onSessionBreak = (uid) => {
-      const queue = cluster.newestMetadata.queueByUid(uid)
-      if (queue !== undefined) this.#record('sessionBreak', placeOfQueue(queue))
-    }
     cluster.age.onLimitReached = (queue) => this.#record('aging', placeOfQueue(queue))
   }
 

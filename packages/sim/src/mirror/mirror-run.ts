@@ -245,9 +245,7 @@ export class MirrorRun {
         const directory = which.application?.directory
         if (directory !== undefined && !this.#directories.has(directory)) {
           this.#directories.add(directory)
-          loseReferencedPublishes(this.#world, directory.references, isLosing, (uid) =>
-            this.#cluster.fabric.onSessionBreak(uid),
-          )
+          loseReferencedPublishes(this.#world, directory.references, isLosing)
         }
         this.#workload.serve(which)
       },

@@ -78,7 +78,7 @@ export const CAUSE_TABLE = {
   failover: {
     causes: ['leaderChanged'],
     outcomes: ['nack'],
-    faults: [...DISCONNECTIONS, 'sessionBreak'],
+    faults: DISCONNECTIONS,
     on: ['node', 'replicas'],
     afterMs: DETECTION_MS,
     paragraph: ['publisher-confirms.md#publisher-confirms', 'the message may still have been stored'],
