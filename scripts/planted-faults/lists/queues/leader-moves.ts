@@ -13,6 +13,7 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
     'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(alive)', 'false', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'promotes-a-new-mirror-with-a-gap': ['isInSync && recovered === undefined', 'false', 'DEFERRED-4'],
     'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {

@@ -165,6 +165,7 @@ export class QueueParts {
       ...shared,
       ownPublishes: this.resendBuffers,
       leads: (queue) => this.leadership.covers(queue),
+      isAnnounced: () => this.leadership.isAnnounced,
       claimRecovered: (uid) => this.unclaimed.claim(uid),
       sessionWanted: (uid, mirror) => this.dormant.sessionWanted(uid, mirror),
     })

@@ -11,7 +11,6 @@ import {
   MESSAGE_REDELIVERED,
   MESSAGE_TIMED,
   NORMAL_PRIORITY_MAX,
-  ProducerTable,
   priorityLevel,
   type QueueMachine,
 } from '@warren/queue'
@@ -30,8 +29,6 @@ import { ofThisOrder } from './pump/delivery-notes.ts'
 import { loadedPerSlice, priorityIn } from './pump/machine-settings.ts'
 import { erasOf, hasLedSince } from './queue-history.ts'
 import { hasReturns, type RecallingQueue, ReturnsRecall } from './takeover/returns-recall.ts'
-
-const FIRST_EPOCH = 1
 
 interface InheritingQueue {
   readonly record: QueueRecord
@@ -115,18 +112,6 @@ export class Inheritance {
     const news = this.eras.begin(nextIndex, record.settings.messageTtlMs ?? Number.POSITIVE_INFINITY)
     if (news !== undefined) this.#queue.note(NOTES.ttl, news)
   }
-}
-
-/**
- * The producer table of a queue that opens without a replica. The mirrors of a new queue are in sync from its
- * declaration, so one can be promoted before its first session. It has inherited nothing, so every publish that was
- * sent to an earlier leader is new (SEQUENCE-2), and none needs a nack.
- */
-export function firstProducers(record: QueueRecord, isPromoted: boolean): ProducerTable {
-  if (!isPromoted) return new ProducerTable(record.epoch)
-  const producers = new ProducerTable(FIRST_EPOCH)
-  producers.promote(FIRST_EPOCH, 0)
-  return producers
 }
 
 /**

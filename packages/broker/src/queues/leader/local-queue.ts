@@ -68,7 +68,7 @@ import type { CheckDependencies } from './expiry/deletion-check.ts'
 import { LosslessExpiry } from './expiry/lossless-expiry.ts'
 import type { HandleOf } from './handle-of.ts'
 import { type IndexReservations, indexAfterTakeover } from './indexes/index-reservations.ts'
-import { firstProducers, Inheritance, notePriority } from './inheritance.ts'
+import { Inheritance, notePriority } from './inheritance.ts'
 import { LeaderQueue } from './leader-queue.ts'
 import { prepareHandOver } from './pump/hand-over.ts'
 import { type HostDependencies, MachineHost } from './pump/machine-host.ts'
@@ -103,8 +103,6 @@ export interface QueueOrigin {
   readonly recovered?: RecoveredQueue | undefined
   readonly replica?: Replica | undefined
   readonly dormant?: DormantQueue
-  /** This node was a mirror that had received nothing. */
-  readonly isPromoted?: boolean
 }
 
 /** The time from the opening of a replicated queue until its mirrors have caught up (`ReplicaVisits`). */
@@ -161,7 +159,7 @@ export class LocalQueue {
 
   constructor(handle: HandleOf<LocalQueue>, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
     const { record } = handle
-    const { recovered, replica, dormant, isPromoted = false } = origin
+    const { recovered, replica, dormant } = origin
     this.handle = handle
     handle.queue = this
     this.openedAtMs = dependencies.clock.nowMs()
@@ -181,7 +179,7 @@ export class LocalQueue {
     this.admission = new Admission<LocalQueue>(this, dependencies)
     this.admission.update(record)
     const notes = recovered === undefined ? replica?.notes : undefined
-    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, firstProducers(record, isPromoted))
+    this.notes = notes ?? new QueueNotes(record.uid, this.isDurable, dependencies, new ProducerTable(record.epoch))
     if (recovered !== undefined) this.notes.recover(recovered.notes)
     if (dormant !== undefined) this.notes.recover(dormant.notes())
     const { producers, formerMembers } = dormant?.replication ?? {}

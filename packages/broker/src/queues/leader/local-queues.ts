@@ -251,13 +251,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   /** Opens a queue with the messages that the log recovered, or with those of its replica on this node. */
-  open(
-    record: QueueRecord,
-    recovered: RecoveredQueue | undefined,
-    replica: Replica | undefined,
-    isPromoted = false,
-  ): LocalQueue {
-    const queue = this.#open(new LocalHandle(record, this), { recovered, replica, isPromoted })
+  open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
+    const queue = this.#open(new LocalHandle(record, this), { recovered, replica })
     this.#options.dormancy().watch(queue, 'opened')
     if (recovered === undefined && replica === undefined) return queue
     this.#options.commits?.opened(handleOf(queue).commits)

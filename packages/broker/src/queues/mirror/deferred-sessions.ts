@@ -9,6 +9,8 @@
  * consumer needs one of their messages. They are dropped if their session has ended.
  * DEFERRED-3 A leader sends no reference to a mirror that confirms wait for, until that mirror has caught up. A delivery's
  * reference would have the records applied early, and a missed publish (REFERENCE-3) would end them halfway.
+ * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
+ * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
  */
 import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 

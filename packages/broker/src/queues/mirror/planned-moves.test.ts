@@ -131,4 +131,16 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(await answers()).toEqual(['basic.ack 1', 'basic.ack 2'])
     expect(counts.resolved).toBe(1)
   })
+
+  test('in the first session of a new queue (DEFERRED-4)', async () => {
+    const queue = await open({ beforeDeclaring: (cluster) => cluster.network.port(a).hold(c) })
+    await queue.publish('one')
+    queue.hold(c, b)
+    await queue.transfer(b)
+    await queue.publish('two')
+    await queue.transfer(c)
+
+    expect(await queue.answers()).toEqual(['basic.ack 2'])
+    expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
 })

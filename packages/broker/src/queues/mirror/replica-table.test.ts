@@ -79,6 +79,7 @@ class Mirror {
       member: () => undefined,
     }
     this.registry = new MirrorRegistry({
+      isAnnounced: () => true,
       catchUp() {},
       nodeId: B,
       metadata: { current: metadata, isStored: () => true },

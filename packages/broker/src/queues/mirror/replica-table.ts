@@ -73,9 +73,9 @@ export class ReplicaTable {
     this.#dormant.get(record.uid)?.follow(record, this.#host.nodeId)
   }
 
-  /** Adds an empty, open replica. */
-  create(record: QueueRecord): Replica {
-    const replica = new Replica(record, this.#host)
+  /** Adds an empty, open replica. `isBlank` is as in `Replica`. */
+  create(record: QueueRecord, isBlank = false): Replica {
+    const replica = new Replica(record, this.#host, isBlank)
     this.#open.set(record.uid, replica)
 
     // The leader has admitted the open queue, and its confirms wait for this replica.

@@ -109,7 +109,8 @@ export class Replica implements TurnMember {
   #lastIndex = 0
   #isClosed = false
 
-  constructor(record: QueueRecord, host: ReplicaHost) {
+  /** `isBlank`: this node is in the sync set although it has received nothing yet (DEFERRED-4). */
+  constructor(record: QueueRecord, host: ReplicaHost, isBlank = false) {
     this.uid = record.uid
     this.vhost = record.vhost
     this.#isDurable = record.durable && record.exclusiveOwner === undefined
@@ -120,6 +121,7 @@ export class Replica implements TurnMember {
     this.notes = new QueueNotes(record.uid, this.#isDurable, host, new ProducerTable(Number.POSITIVE_INFINITY))
     this.#messages = new ReplicaMessages(record.uid, host)
     this.#producers = new ReplicaProducers(this.notes)
+    if (isBlank) this.#producers.followFromDeclaration()
   }
 
   get epoch(): Epoch {

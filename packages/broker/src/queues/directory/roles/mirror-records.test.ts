@@ -56,6 +56,7 @@ function open(changes: RecordChanges = {}) {
   }
   const turn = new Turn(time)
   const registry = new MirrorRegistry({
+    isAnnounced: () => true,
     catchUp() {},
     nodeId: B,
     account: new NodeMemory(time).open(),

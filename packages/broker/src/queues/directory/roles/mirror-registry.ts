@@ -105,6 +105,8 @@ interface MirrorRegistryOptions {
   readonly localQueues: () => Iterable<LocalQueue>
   /** Whether this incarnation of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
+  /** As in `OwnLeadership`. Until then, a sync set may name this node for the replica of its previous incarnation. */
+  readonly isAnnounced: () => boolean
   /** Updates this node's role for the queue, if that waits for a sweep (SWEEP-2). */
   readonly catchUp: (uid: QueueUid) => void
   /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
@@ -243,8 +245,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   hold(record: QueueRecord): Replica {
     let replica = this.replicas.awake(record.uid)
     if (replica === undefined) {
-      replica = this.replicas.create(record)
       const recovered = this.#options.claimRecovered(record.uid)
+      const isInSync = record.syncSet.includes(this.nodeId) && this.#options.isAnnounced()
+      replica = this.replicas.create(record, isInSync && recovered === undefined)
       if (recovered !== undefined) replica.recover(recovered)
     }
     this.#stopLeaving(record.uid)

@@ -90,8 +90,6 @@ export class QueueRoles {
   #waitingOrder: Iterator<QueueUid, undefined> | undefined = undefined
   /** The cost, in messages, of the queues that were opened since the last slice began. */
   #spent = 0
-  /** The queues of `#isPromotedBlank`, until they open. */
-  readonly #promotedBlank = new Set<QueueUid>()
   /** The last slice has ended by waking a dormant queue while many others wait for their mirrors. */
   #awaitsVisits = false
   readonly #sweeps: QueueSweeps
@@ -203,7 +201,7 @@ export class QueueRoles {
   }
 
   #changed(record: QueueRecord, before: QueueRecord): void {
-    const { leadership, local, dormant, turn } = this.#parts
+    const { leadership, mirrors, local, dormant, turn } = this.#parts
     // A waiting queue can wake with its old record, and would then wait for a mirror that has failed since.
     const earlier = record.mirrorsChangedAt === before.mirrorsChangedAt ? this.#waiting.get(record.uid) : undefined
     if (earlier !== undefined && dormant.find(record.uid)?.epoch === record.epoch && leadership.covers(record)) {
@@ -212,8 +210,7 @@ export class QueueRoles {
     }
 
     this.openIfWaiting(record.uid)
-    if (this.#isPromotedBlank(record, before)) this.#promotedBlank.add(record.uid)
-    else this.#promotedBlank.delete(record.uid)
+    if (this.#isPromotedBlank(record, before)) mirrors.hold(before) // DEFERRED-4: its replica knows the publishes.
     const needsNoOpening = local.find(record.uid) !== undefined || dormant.canFollow(record) || this.isIdle(record)
     const opens = leadership.covers(record) && !isStream(record) && !needsNoOpening
     if (opens && this.#spent >= turn.sliceMessages) {
@@ -226,11 +223,11 @@ export class QueueRoles {
 
   /** Whether this node takes a replicated queue over as an in-sync mirror that the leader has not contacted yet. */
   #isPromotedBlank(record: QueueRecord, before: QueueRecord): boolean {
-    const { nodeId, leadership, mirrors, local, dormant } = this.#parts
+    const { nodeId, leadership, mirrors, local, dormant, unclaimed } = this.#parts
     const { uid } = record
     const isPromoted = leadership.covers(record) && before.leader !== nodeId && before.syncSet.includes(nodeId)
     if (!isPromoted || record.mirrors.length === 0 || isStream(record)) return false
-    return (mirrors.replica(uid) ?? local.find(uid) ?? dormant.find(uid)) === undefined
+    return (mirrors.replica(uid) ?? local.find(uid) ?? dormant.find(uid) ?? unclaimed.find(uid)) === undefined
   }
 
   #spend(uid: QueueUid): void {
@@ -321,9 +318,8 @@ export class QueueRoles {
     const claimed = unclaimed.claim(record.uid)
     const recovered = claimed && takeOverStandby(record, claimed, metadata.current.sites.lastChange, messageLog)
     const replica = mirrors.release(record.uid)
-    const isPromoted = this.#promotedBlank.delete(record.uid) && (recovered ?? replica) === undefined
-    const handle = replica === undefined && !isPromoted ? dormant.begin(record, recovered) : undefined
-    return handle ?? handleOf(local.open(record, recovered, replica, isPromoted))
+    const handle = replica === undefined ? dormant.begin(record, recovered) : undefined
+    return handle ?? handleOf(local.open(record, recovered, replica))
   }
 
   /** VISIT-6. Does nothing unless the queue is dormant here, has another leader, and keeps a replica on this node. */
@@ -411,7 +407,6 @@ export class QueueRoles {
   #remove(uid: QueueUid, isLost: boolean): void {
     const { mirrors, resendBuffers, dormant, remote, unclaimed, changed } = this.#parts
     this.openIfWaiting(uid)
-    this.#promotedBlank.delete(uid)
     dormant.deleted(uid)
     const local = this.#parts.local.find(uid)
     if (local?.isSealed === true) this.#parts.local.sealed.add(uid) // A snapshot has no event for the deletion.

@@ -14,6 +14,7 @@ import type { MirrorOpen } from '../../records/wire/mirror-codec.ts'
 
 const NO_PRODUCER = 0
 const NO_EPOCH = 0
+const FIRST_EPOCH = 1
 
 export class ReplicaProducers {
   readonly #notes: QueueNotes
@@ -28,6 +29,12 @@ export class ReplicaProducers {
   constructor(notes: QueueNotes, epoch = NO_EPOCH) {
     this.#notes = notes
     this.#epoch = epoch
+  }
+
+  /** DEFERRED-4. The replica has accepted no publish since the queue's declaration, so every publish is new to it. */
+  followFromDeclaration(): void {
+    this.#notes.producers.since = FIRST_EPOCH
+    this.#epoch = FIRST_EPOCH
   }
 
   /** A replication session starts. Call this before the session's first settlement is logged. */
