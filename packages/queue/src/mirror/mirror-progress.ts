@@ -39,6 +39,8 @@ export class MirrorProgress {
   #owesSinceMs: number | undefined = undefined
   /** The incarnation of the mirror's node. */
   readonly incarnation: number
+  /** Whether the mirror has been in the sync set since the queue opened on this leader. */
+  hasJoined: boolean
 
   /**
    * `before` is the previous progress of the same mirror. An operator's sync request carries over unless the node
@@ -46,6 +48,7 @@ export class MirrorProgress {
    */
   constructor(incarnation = 0, before?: MirrorProgress) {
     this.incarnation = incarnation
+    this.hasJoined = before?.hasJoined ?? false
     if (before?.incarnation === incarnation) this.#isWanted = before.isWanted
   }
 

@@ -22,6 +22,9 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'forgets-the-first-leader': ['node === formerLeader || (', '(', 'MIRROR-6'],
   }),
+  ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'refuses-while-a-former-leader-rejoins': ['?.hasJoined !== false', '?.hasJoined !== undefined', 'MIRROR-6'],
+  }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, MOVES_TEST, {
     'refuses-below-min-in-sync': ['this.awaitsFormerLeader && isEarly', 'false', 'MIRROR-6'],
   }),

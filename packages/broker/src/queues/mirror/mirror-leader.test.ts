@@ -486,9 +486,14 @@ test('an open queue expects its majority again only after a mirror has restarted
   expect(leader.expectsMajority).toBe(true)
 })
 
-test('a queue that has regained its majority refuses publishes as soon as it loses it again (MIRROR-8)', () => {
-  const { leader, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c] })
-  update({ syncSet: [a, b], parted: [c] })
+test.each([
+  ['all mirrors had rejoined', { syncSet: [a, b, c], parted: [] }, [], false],
+  ['the other mirror was down', { syncSet: [a, b], parted: [c] }, [c], false],
+  ['the other mirror is still rejoining', { syncSet: [a, b], parted: [c] }, [], true],
+])('whether a queue that loses its majority again expects it, if %s (MIRROR-8)', (_, regained, down, isExpected) => {
+  const { leader, nodes, update } = open({ ...QUORUM, mirrors: [b, c], parted: [b, c] })
+  nodes.down = down
+  update(regained)
   update({ syncSet: [a], parted: [c, b], mirrorsChangedAt: 6 })
-  expect(leader.expectsMajority).toBe(false)
+  expect(leader.expectsMajority).toBe(isExpected)
 })

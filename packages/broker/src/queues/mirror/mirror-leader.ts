@@ -13,13 +13,15 @@
  * its replication session.
  * MIRROR-5 In a quorum queue nothing becomes safe while fewer than a majority of the replicas are in sync.
  * MIRROR-6 A planned change of leader takes the former leader out of the sync set until it has compared its messages.
- * If that costs a queue its majority or its `min-in-sync`, publishes wait by MIRROR-5 instead of being refused.
+ * If that costs a queue its majority or its `min-in-sync`, at once or because another mirror leaves meanwhile, publishes
+ * wait by MIRROR-5 instead of being refused.
  * MIRROR-7 While a converted queue cannot form its group (QUORUM-4), its publishes are refused, and those that wait are
  * failed.
  * MIRROR-8 Restarted mirrors rejoin many queues over minutes, and a dormant queue only when it wakes. So for a limited
  * time after a quorum queue has opened or woken, or one of its mirrors has restarted, it accepts publishes if a majority
  * of its replicas is running and reachable. They wait by MIRROR-5, like those in transit when a majority is lost.
- * That time ends as soon as a majority is in sync, so the queue refuses publishes at once if it loses that majority.
+ * That time ends as soon as a majority is in sync and no mirror is still rejoining, so the queue refuses publishes at once
+ * if it loses that majority.
  * It begins again if the queue loses its majority while it has an excluded mirror to readmit (LATE-5).
  * MIRROR-9 A queue's first mirror joins the sync set only after the last publish that was sent without an epoch, and has
  * that message (`PublishFence`). No node could send such a publish again if the queue moved.
@@ -82,6 +84,8 @@ export class MirrorLeader implements TimedLeader {
   readonly #changes: SyncSetChanges
   readonly #sessions: ReplicationSessions
   readonly #formerMembers: FormerMembers
+  /** The leader that has handed the queue over. The record's `epochs` lack it if it was the queue's first leader. */
+  readonly #predecessor: NodeId | undefined
   /** The record's `mirrorsChangedAt` at the last `update`. */
   #mirrorsChangedAt = 0
   /** Until then, publishes wait for restarted mirrors instead of being refused. */
@@ -96,6 +100,7 @@ export class MirrorLeader implements TimedLeader {
     this.#queue = queue
     this.#host = host
     this.startIndex = queue.lastIndex
+    this.#predecessor = isJustPromoted(queue.record) ? queue.record.mirrors.at(-1) : undefined
     const mayGrow = (): boolean => this.#mayGrow()
     this.#changes = new SyncSetChanges(queue, host.propose, () => this.#advance(), host.slowPeers.lateness, mayGrow)
     this.#sessions = new ReplicationSessions(queue, host, this.#mirrors, this.#changes)
@@ -224,7 +229,7 @@ export class MirrorLeader implements TimedLeader {
 
   /** The metadata of the queue changed. */
   update(): void {
-    const { syncSet } = this.#queue.record
+    const { mirrors, syncSet } = this.#queue.record
     const incarnationOf = (node: NodeId): number => this.#host.incarnationOf(node)
     this.#formerMembers.syncSetChanged(syncSet, incarnationOf, (node) => this.reachedBy(node))
     this.#updateMirrors()
@@ -232,10 +237,10 @@ export class MirrorLeader implements TimedLeader {
 
     // A committed member is awaited through the record, so its addition is over.
     for (const node of syncSet) this.#changes.end(node)
+    for (const [node, progress] of this.#mirrors) progress.hasJoined ||= syncSet.includes(node)
 
-    if (!isBelowMinimum(this.#queue.record))
-      this.#rejoinUntilMs = 0 // MIRROR-8 does not cover a later failure.
-    else this.#readmitLateMirrors()
+    if (isBelowMinimum(this.#queue.record)) this.#readmitLateMirrors()
+    else if (!mirrors.some((node) => this.#isRejoining(node))) this.#rejoinUntilMs = 0 // A later failure is not covered.
     this.awaitsFormerLeader = this.#isAfterHandOver()
     if (this.#mirrors.size > 0) this.#mayGrow() // The fence's round runs while the first mirror is synchronised.
     this.#advance()
@@ -269,6 +274,18 @@ export class MirrorLeader implements TimedLeader {
 
   #expectRejoin(): void {
     this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
+  }
+
+  /** MIRROR-6. Whether the mirror may have left the sync set by a change of the leader, and is on its way back. */
+  #isRejoining(node: NodeId): boolean {
+    const { record } = this.#queue
+    if (this.#mirrors.get(node)?.hasJoined !== false || !this.#host.isRunning(node)) return false
+    if (needsMajority(record)) return isOfGroup(record, node)
+    return this.#hasLed(node)
+  }
+
+  #hasLed(node: NodeId): boolean {
+    return node === this.#predecessor || this.#queue.record.epochs.some(({ leader }) => leader === node)
   }
 
   /** Readmits the excluded mirrors that the queue needs again. */
@@ -311,13 +328,13 @@ export class MirrorLeader implements TimedLeader {
     const formerLeader = mirrors.at(-1)
     if (!isBelowMinimum(record) || epochs.length === 0 || formerLeader === undefined) return false
 
-    // `epochs` lacks the queue's first leader.
-    const hasLed = (node: NodeId): boolean =>
-      node === formerLeader || (!needsMajority(record) && epochs.some(({ leader }) => leader === node))
+    const hasLed = (node: NodeId): boolean => node === formerLeader || (!needsMajority(record) && this.#hasLed(node))
     const returning = mirrors.filter((node) => hasLed(node) && !syncSet.includes(node) && this.#host.isRunning(node))
     // The next move can add a mirror meanwhile.
+    const isMoving = this.awaitsFormerLeader || record.move !== undefined
     const isUnderWay =
-      isJustPromoted(record) || (!needsMajority(record) && (this.awaitsFormerLeader || record.move !== undefined))
+      isJustPromoted(record) ||
+      (!needsMajority(record) && (isMoving || returning.some((node) => this.#isRejoining(node))))
     return isUnderWay && syncSet.length + returning.length >= replicasMin(record)
   }
 

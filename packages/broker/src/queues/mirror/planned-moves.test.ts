@@ -6,6 +6,7 @@ import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf } from '../../../../amqp/test-support/test-client.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[]
+const QUORUM = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } }]
 
 /** Queue `q` is led by `a`, and mirrored by `b` and `c`. A publisher with confirms is connected to `publisherNode`. */
 async function open({ publisherNode = a, queueArguments = [], beforeDeclaring = (_: BrokerCluster) => {} } = {}) {
@@ -142,5 +143,22 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
 
     expect(await queue.answers()).toEqual(['basic.ack 2'])
     expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+})
+
+describe('a mirror stops before the former leader is back in the sync set (MIRROR-6)', () => {
+  test.each(['quorum', 'mirrored'])('a %s queue delays its publishes', async (type) => {
+    const queue = await open({ publisherNode: b, queueArguments: type === 'quorum' ? QUORUM : [] })
+    const { cluster, record } = queue
+    const definition = JSON.stringify({ 'ha-mode': 'all', 'min-in-sync': 2 })
+    const policy = { vhost: '/', name: 'p', pattern: '', applyTo: 'queues', priority: 0, definition }
+    if (type === 'mirrored') await cluster.commit({ kind: 'setPolicy', ...policy })
+    queue.hold(a, b)
+    await queue.transfer(b)
+    await cluster.commit({ kind: 'nodeDown', node: c, incarnation: 1, planned: true })
+    expect(record().syncSet).toEqual([b])
+    await queue.publish('one')
+
+    expect(await queue.answers()).toEqual(['basic.ack 1'])
   })
 })
