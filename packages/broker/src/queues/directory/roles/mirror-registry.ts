@@ -20,10 +20,10 @@ import {
 import {
   awaitsRelease,
   hasAppliedMirrors,
-  hasCapability,
   hasCompleteCopy,
   type MetadataEvent,
   type QueueRecord,
+  supportsCapability,
 } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
@@ -105,6 +105,8 @@ interface MirrorRegistryOptions {
   readonly localQueues: () => Iterable<LocalQueue>
   /** Whether this incarnation of the node leads the queue. */
   readonly leads: (queue: QueueRecord) => boolean
+  /** As in `OwnLeadership`. Until then, a sync set may name this node for the replica of its previous incarnation. */
+  readonly isAnnounced: () => boolean
   /** Updates this node's role for the queue, if that waits for a sweep (SWEEP-2). */
   readonly catchUp: (uid: QueueUid) => void
   /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
@@ -159,7 +161,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      sharesInheritances: () => hasCapability(options.metadata.current.featureFlags, 'sharedInheritances'),
+      sharesInheritances: (node) => supportsCapability(options.metadata.current.member(node), 'sharedInheritances'),
       fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
@@ -243,8 +245,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   hold(record: QueueRecord): Replica {
     let replica = this.replicas.awake(record.uid)
     if (replica === undefined) {
-      replica = this.replicas.create(record)
       const recovered = this.#options.claimRecovered(record.uid)
+      const isInSync = record.syncSet.includes(this.nodeId) && this.#options.isAnnounced()
+      replica = this.replicas.create(record, isInSync && recovered === undefined)
       if (recovered !== undefined) replica.recover(recovered)
     }
     this.#stopLeaving(record.uid)
@@ -501,8 +504,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
-    const isDeferred =
-      epoch === replica.epoch && hasCompleteCopy(record, this.nodeId) && replica.wouldGetGap(epoch, alive)
+    // A synchronised replica may have joined the sync set in a command that this node has yet to apply.
+    const mayBePromoted = hasCompleteCopy(record, this.nodeId) || replica.wasSynchronised
+    const isDeferred = epoch === replica.epoch && mayBePromoted && replica.wouldGetGap(alive)
     if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs })
     const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
