@@ -1,7 +1,7 @@
 /** The shapes that have lost messages or disconnected clients in a release. The planted faults restore those bugs. */
 import { test } from 'vitest'
 import { SMALL_BUDGET_SCALE } from '../cluster/shapes/cluster-shapes.ts'
-import { SimCluster } from '../cluster/sim-cluster.ts'
+import { AUTOHEAL_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import { World } from '../world/world.ts'
 import { CauseCheck } from './causes/cause-rules.ts'
 import { ProbeVhost } from './probe-vhost.ts'
@@ -27,9 +27,9 @@ const ON_PAUSED_NODE = {
   pause: { node: 'home', ms: 9_500, declaresAfterMs: 0 },
 }
 
-async function threeNodes() {
+async function threeNodes(settings?: typeof AUTOHEAL_SETTINGS) {
   const world = new World(1)
-  const cluster = new SimCluster(world)
+  const cluster = new SimCluster(world, settings)
   new CauseCheck(world, cluster)
   await cluster.form({ onServing() {} }, 3)
   return ProbeVhost.create(world, cluster, 'shapes')
@@ -69,6 +69,21 @@ test.each([true, false])(
       retained: 'all',
       isOffline,
     })
+  },
+  TIMEOUT_MS,
+)
+
+test(
+  'a session changes its filter although the broker releases its packet ids after a possible partition (SESSION-5)',
+  async () => {
+    const vhost = await threeNodes(AUTOHEAL_SETTINGS)
+    const { cluster } = vhost
+    const [, , absent] = cluster.nodes.values()
+    cluster.isolate([absent.id])
+    absent.crash()
+    await cluster.poll('the node is down', 10_000, () => cluster.newestMetadata.member(absent.id).running === false)
+
+    await checkFilterChange(vhost, { filters: ['meters/#', 'meters/+/reading'], retained: 'none', isOffline: true })
   },
   TIMEOUT_MS,
 )

@@ -2,7 +2,7 @@
 import { present } from '@warren/kernel'
 import { DEFAULT_MQTT_CONFIG } from '@warren/mqtt'
 import { PASSWORD } from '../../clients/amqp-client.ts'
-import { CONNACK, type Message, MqttLink, PUBACK, PUBLISH, SUBACK } from '../../clients/mqtt-link.ts'
+import { CONNACK, type Message, MqttLink, PUBACK, PUBCOMP, PUBLISH, PUBREL, SUBACK } from '../../clients/mqtt-link.ts'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { WaitVhost } from '../waits/wait-vhost.ts'
 
@@ -77,7 +77,13 @@ export class MqttClient {
   #received(type: number, flags: number, body: Buffer): void {
     if (type === CONNACK && body[1] !== 0) this.#fail(`was refused with the code ${body[1]}`)
     if (type === SUBACK && body[2] === SUBSCRIPTION_REFUSED) this.#fail('was refused a subscription')
+    if (type === PUBREL) {
+      // After a possible partition the broker releases ids that the client may not hold. MQTT-4.3.3-2 requires the answer.
+      if (!this.#isClosing) this.#link.acknowledge(PUBCOMP, body.readUInt16BE(0))
+      return
+    }
     if (type !== PUBLISH) {
+      if (this.#unanswered === 0) this.#fail(`received a packet of type ${type} that answers nothing`)
       this.#unanswered -= 1
       return
     }
