@@ -136,8 +136,8 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
     name: 'mqtt/a-will-follows-the-next-connection',
     rules: ['WILL-5'],
     file: 'packages/mqtt-state/src/cluster/wills.ts',
-    original: "if (isConnected) decided('obsolete')",
-    faulty: "if (isConnected) decided('current')",
+    original: "if (hasReconnected) decided('obsolete')",
+    faulty: "if (hasReconnected) decided('current')",
     test: 'packages/mqtt-state/src/cluster/wills.test.ts',
   },
   {

@@ -70,6 +70,11 @@ export class WillFences implements ExtensionListener {
     return this.#find(key)?.latestMs ?? 0
   }
 
+  /** The wills of the client's connections before this time are discarded. 0 without a fence. */
+  fenceMs(key: string): number {
+    return this.#find(key)?.fenceMs ?? 0
+  }
+
   connecting(key: string, connectedMs: number): void {
     this.advanceTo(connectedMs)
     const entry = this.#renew(key)

@@ -3,7 +3,7 @@ import { readMqttOrigin } from '@warren/codec'
 import { Grants } from '@warren/session'
 import { describe, expect, test, vi } from 'vitest'
 import { FakeNode, GUEST, mqttContent, SPACE, UNAVAILABLE } from '../../test-support/fake-node.ts'
-import { mqttClientKey } from './will-fences.ts'
+import { mqttClientKey, WillFences } from './will-fences.ts'
 import { Wills } from './wills.ts'
 
 const [KEY, OTHER] = [mqttClientKey('/', 'device'), mqttClientKey('/', 'other')]
@@ -13,10 +13,11 @@ const USER = { name: 'guest', isInternal: true }
 const COPIED = { space: SPACE, content: CONTENT.toString('base64'), delayMs: 0, connectedMs: 7, user: USER }
 
 function open(names = ['a', 'b', 'c'], node = new FakeNode(names)) {
+  const fences = new WillFences(node.broker.account, node.time)
   const published = []
   const publish = (_space, content, end, { fence }) =>
     published.push({ origin: readMqttOrigin(content, content.length), end, fence })
-  const wills = new Wills(node.broker, { publish }, { latestMs: () => 0 }, () => false)
+  const wills = new Wills(node.broker, { publish }, fences, () => false)
   function connect(will = {}, key = KEY) {
     wills.connected(key, { ...WILL, ...will })
     node.settle()
@@ -41,7 +42,7 @@ function open(names = ['a', 'b', 'c'], node = new FakeNode(names)) {
   const receive = (version, will, { id = 'b', incarnation = 1, key = KEY } = {}) =>
     node.receive('mqtt.will', { from: { id, incarnation }, version, key, will })
   const takeCopies = () => node.asked.splice(0).map(([to, , { will }]) => `${to} ${will ? 'keep' : 'discard'}`)
-  return { node, wills, published, connect, disconnect, tick, verdict, receive, takeCopies }
+  return { node, wills, fences, published, connect, disconnect, tick, verdict, receive, takeCopies }
 }
 
 describe('the will of a connection', () => {
@@ -165,11 +166,14 @@ describe('the check before each attempt gives its verdict (WILL-5)', () => {
   const stalled = (node) => Object.assign(node, { isStalled: true })
   const failing = (node) => Object.assign(node, { barrierError: UNAVAILABLE })
   const atC = (node) => Object.assign(node, { answer: (to) => to === 'c' })
+  const fenceAtC = (fenceMs) => (node) => Object.assign(node, { answer: (to) => (to === 'c' ? fenceMs : false) })
   const cutOffInBarrier = (node) =>
     node.broker.metadata.barrier.mockImplementation((done) => alone(node) && done(UNAVAILABLE))
   test.each([
     ['no node has the client', [], 'current'],
     ['another node has the client', [atC], 'obsolete'],
+    ['another node has a fence of a later connection', [fenceAtC(8)], 'obsolete'],
+    ['another node has a fence of the same connection', [fenceAtC(7)], 'current'],
     ['that node is unreachable', [atC, (node) => (node.broker.metadata.reachable = (id) => id !== 'c')], 'current'],
     ['this node was declared down', [(node) => (node.member('a').running = false)], 'obsolete'],
     ['the read barrier fails', [failing], 'unknown'],
@@ -183,6 +187,15 @@ describe('the check before each attempt gives its verdict (WILL-5)', () => {
     node.answer = () => false
     for (const change of changes) change(node)
     expect(verdict()).toEqual([expected])
+  })
+
+  test('from the fences of all nodes, because the leader of a queue forgets its own in a restart', () => {
+    const { node, fences } = open()
+    fences.raise(KEY, 8)
+    fences.connecting(OTHER, 8)
+
+    expect(node.receive('mqtt.connected', KEY)).toEqual([8])
+    expect(node.receive('mqtt.connected', OTHER), 'a takeover alone raises no fence').toEqual([0])
   })
 })
 

@@ -10,7 +10,7 @@
  * so the backup has a copy only while the user has the permission.
  * WILL-5 A will must not follow a later connection of its client, which may be on a node that could not reach this one.
  * So before each attempt, the node confirms that it has not been declared down, and that no node has the client
- * connected.
+ * connected or has a fence against the will. Any node's fence counts, because a queue's leader loses its own in a restart.
  * WILL-6 A will that is already under way cannot be recalled. It names its connection, so that `WillFences` can discard
  * it.
  * WILL-7 A node that was declared unreachable forgets its wills and copies, as a restart would. Its backup publishes the
@@ -80,7 +80,8 @@ export class Wills {
   readonly #publisher: NodePublisher
   readonly #fences: WillFences
   readonly #copies: WillCopies
-  readonly #isConnected: BatchedRequest<string, boolean>
+  /** The answer is true if the client is connected, and otherwise the node's `fenceMs`, or false from a node of 0.7. */
+  readonly #isConnected: BatchedRequest<string, boolean | number>
   /** By client. */
   readonly #own = new Map<string, OwnWill>()
   /** By client, in the order of `atMs`: the next check of each will that lacks its permission. */
@@ -102,7 +103,7 @@ export class Wills {
     this.#fences = fences
     this.#isConnectedLocally = isConnected
     this.#isConnected = new BatchedRequest(broker, { name: 'mqtt.connected', batchMax: 256 }, (key, done) =>
-      done(isConnected(key)),
+      done(isConnected(key) || fences.fenceMs(key)),
     )
     this.#copies = new WillCopies(broker, {
       keys: () => [...this.#own.keys(), ...this.#displaced.keys()],
@@ -353,7 +354,8 @@ export class Wills {
     }
 
     // WILL-4 checks the permission now, and WILL-5 the connections before each attempt.
-    const fence: Fence = (decided) => this.#fence(key, (verdict) => decided(isCurrent() ? verdict : 'obsolete'))
+    const fence: Fence = (decided) =>
+      this.#fence(key, own.will, (verdict) => decided(isCurrent() ? verdict : 'obsolete'))
     this.#check({ ...own.will, content: this.#stampedContent(key, own.will) }, (decision) => {
       if (decision.ok) this.#publisher.publish(own.will.space, decision.value.content, ended, { fence })
       else ended()
@@ -386,7 +388,7 @@ export class Wills {
   }
 
   /** WILL-5. The barrier comes last, so that a node that is cut off while it waits for answers does not pass. */
-  #fence(key: string, decided: Parameters<Fence>[0]): void {
+  #fence(key: string, { connectedMs = Number.POSITIVE_INFINITY }: Will, decided: Parameters<Fence>[0]): void {
     const { metadata } = this.#broker
     const self = ownRun(this.#broker)
     const members = [...metadata.current.members()]
@@ -395,10 +397,10 @@ export class Wills {
       return
     }
 
-    let isConnected = false
+    let hasReconnected = false
     const ask = (member: MemberRecord, answered: () => void): void =>
       this.#isConnected.ask(member.id, key, (answer) => {
-        isConnected ||= answer === true
+        hasReconnected ||= answer === true || (typeof answer === 'number' && connectedMs < answer)
         answered()
       })
 
@@ -410,7 +412,7 @@ export class Wills {
 
     const reachable = members.filter((member) => member.running && metadata.reachable(member.id))
     whenAll(reachable, ask, () => {
-      if (isConnected) decided('obsolete')
+      if (hasReconnected) decided('obsolete')
       else if (metadata.servesAlone) decided('current')
       else metadata.barrier(confirmed)
     })
