@@ -250,6 +250,7 @@ export class QueueParts {
         (events) => {
           activity.onEvents(events, this.#nodeId, this.#metadata.current, this.#clock)
           this.standby.onEvents(events)
+          this.links.onEvents(events)
           this.roles.onEvents(events)
           this.mirrors.onEvents(events)
           this.streams.onEvents(events)

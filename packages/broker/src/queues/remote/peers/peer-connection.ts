@@ -3,6 +3,7 @@
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
 import type { Clock, Lineage, Log, NodeId, QueueUid, Random, Refusals, Timers } from '@warren/kernel'
+import type { QueueRecord } from '@warren/model'
 import type { BufferPool } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
@@ -267,6 +268,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
   queueClosed(uid: QueueUid): void {
     this.#server?.queueClosed(uid)
     this.#produced?.queueClosed(uid)
+  }
+
+  queueDeleted(queue: QueueRecord, isLost: boolean): void {
+    this.#replaySender.queueDeleted(queue, isLost)
   }
 
   queueFellAsleep(uid: QueueUid): void {

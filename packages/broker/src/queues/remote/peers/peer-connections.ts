@@ -1,6 +1,7 @@
 /** The connections to all peers, by node. Receives the events of the data lanes. */
 import type { DataLaneListener, DataLanes } from '@warren/cluster'
 import type { Lineage, NodeId, QueueUid } from '@warren/kernel'
+import type { MetadataEvent, QueueRecord } from '@warren/model'
 import { LogBacklog, type LogBacklogOptions } from './log-backlog.ts'
 import { PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 
@@ -79,6 +80,19 @@ export class PeerConnections implements DataLaneListener {
 
   onSent(batch: Uint8Array): void {
     this.#options.buffers.unpin(batch)
+  }
+
+  /** REPLAY-10. Must precede `forget`, which discards the copies for a removed node. */
+  onEvents(events: readonly MetadataEvent[]): void {
+    for (const event of events) {
+      if (event.kind === 'vhostDeleted') for (const queue of event.records) this.#queueDeleted(queue, false)
+      if (event.kind === 'queueDeleted')
+        this.#queueDeleted(event.queue, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
+    }
+  }
+
+  #queueDeleted(queue: QueueRecord, isLost: boolean): void {
+    for (const peer of this.#peers.values()) peer.queueDeleted(queue, isLost)
   }
 
   /** Metadata was applied, so parked records may be handled now. */

@@ -79,3 +79,49 @@ test.each([
     expect(causes).toEqual(expected)
   },
 )
+
+/** A sender with an open session, whose peer leads the queues 1 and 2. */
+function withOpenSession() {
+  const buffer = Buffer.alloc(MIB)
+  const slab = () => new ResendSlab(buffer)
+  const slabs = { grownRings: new Set(), take: slab, adopt: slab, give() {}, keepSpare() {} }
+  const lane = { writer: { buffer, offset: 0, begin() {}, end() {}, endWithMessage() {} }, isOpen: true }
+  const causes = []
+  const refusals = { record: ({ cause }) => causes.push(cause) }
+  const metadata = { current: { member: () => undefined } }
+  const sender = new ReplaySender({ lane, metadata, refusals, track: () => 1 }, slabs, { nowMs: 0 })
+  const message = new MessageRef()
+  message.begin(Buffer.alloc(100), 0, 100, true, 100, 0, NO_TTL)
+  const loseQueue = (uid) => sender.queueDeleted({ uid, name: 'q', settings: {} }, true)
+  return { sender, causes, loseQueue, publish: (uid, tracker) => sender.publish([uid], 1, message, tracker, 0) }
+}
+
+test('REPLAY-10: a peer that stops in order has time to report the publishes for its lost queue', () => {
+  const { sender, causes, loseQueue, publish } = withOpenSession()
+  publish(1)
+  loseQueue(1)
+
+  sender.tick()
+  sender.received(1)
+  for (let tick = 0; tick < 5; tick += 1) sender.tick()
+
+  expect(causes).toEqual([])
+})
+
+test('REPLAY-10: the late answer for a lost queue settles no other publish', () => {
+  const { sender, loseQueue, publish } = withOpenSession()
+  const [lost, others] = [new DeferredParts(), new DeferredParts()]
+  lost.expect(0, 1)
+  publish(1, lost)
+  loseQueue(1)
+  for (let tick = 0; tick < 3; tick += 1) sender.tick()
+  expect(lost.failure?.cause).toBe('leaderUnreachable')
+  sender.received(1)
+
+  // One of these publishes takes the slot of the first, for any size of the ring up to their number.
+  others.expect(0, 1_024)
+  for (let number = 2; number <= 1_025; number += 1) publish(2, others)
+  sender.partFailed(1, { cause: 'leaderUnreachable' })
+
+  expect(others.failure).toBeUndefined()
+})

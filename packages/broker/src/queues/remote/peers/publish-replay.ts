@@ -10,12 +10,16 @@
  * REPLAY-3 A node that is starting, or was declared unreachable, parks these publishes until its queues are up.
  * REPLAY-4 If the publish has a tracker (see `deferPart`), the copy stays until it is answered. The receiver
  * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
+ * REPLAY-10 Unless the peer is reporting, a deleted queue is removed from the targets of the copies. Its part counts as
+ * stored if it was deleted on request. It fails if the queue was lost with its node, and under EXPIRY-3. A snapshot does
+ * not say why a queue is gone, so those copies keep their target.
  *
  * The lane's limits and `HELD_BYTES_MAX` bound the copies. They wait as in WAITING-3.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
 import { type Cause, type MessageRef, type NodeId, NumberRing, type QueueUid, type Refusals } from '@warren/kernel'
+import { isExpiryLossless, type QueueRecord, servesCleanSessions } from '@warren/model'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import { type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
 import { KIND_NUMBERED_PUBLISH, KIND_NUMBERING, NUMBERING_BYTES } from '../../records/wire/peer-codec.ts'
@@ -68,6 +72,8 @@ export class ReplaySender implements ConfirmParts {
   #hasEndedInOrder = false
   /** The unanswered publishes that have lost their copies to `HELD_BYTES_MAX`. They fail if the session ends. */
   readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
+  /** REPLAY-10. The deleted queues that copies may have as targets, each with the failure of its part. */
+  readonly #deleted = new Map<QueueUid, PartFailure | undefined>()
   /** It holds the copies from the end of a session until the next one. */
   #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
   readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
@@ -113,7 +119,7 @@ export class ReplaySender implements ConfirmParts {
     const released = this.#withoutCopy.get(number)
     this.#withoutCopy.delete(number)
     if (released !== undefined) released.tracker.partDone(released.seqNo)
-    else this.#copies.takeTracker(number)?.partDone(this.#copies.takenSeqNo)
+    else this.#takeTracker(number)?.partDone(this.#copies.takenSeqNo)
     this.received(this.#reported)
   }
 
@@ -122,8 +128,13 @@ export class ReplaySender implements ConfirmParts {
     const released = this.#withoutCopy.get(number)
     this.#withoutCopy.delete(number)
     if (released !== undefined) released.tracker.partFailed(released.seqNo, failure)
-    else this.#copies.takeTracker(number)?.partFailed(this.#copies.takenSeqNo, failure)
+    else this.#takeTracker(number)?.partFailed(this.#copies.takenSeqNo, failure)
     this.received(this.#reported)
+  }
+
+  /** A copy that REPLAY-10 has settled may be released before its answer arrives, and its slot used again. */
+  #takeTracker(number: number): ConfirmParts | undefined {
+    return number < this.#copies.oldest ? undefined : this.#copies.takeTracker(number)
   }
 
   /** Call it before the session's unanswered publishes are failed. */
@@ -180,9 +191,47 @@ export class ReplaySender implements ConfirmParts {
     }
   }
 
+  /** As `ResendBuffer.deleted`. `isLost`: the queue went with its node, and was not deleted on request. */
+  queueDeleted(queue: QueueRecord, isLost: boolean): void {
+    if (this.#copies.isEmpty) return
+    const isFailed = (isLost || isExpiryLossless(queue)) && !servesCleanSessions(queue)
+    const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
+    this.#deleted.set(queue.uid, isFailed ? { cause, queue } : undefined)
+  }
+
+  /** REPLAY-10. A copy without targets is still sent again, because the numbers have no gaps. */
+  #removeDeletedTargets(): void {
+    if (this.#deleted.size === 0) return
+    const copies = this.#copies
+    const remaining: (readonly QueueUid[])[] = []
+    for (const [number, targets] of this.#eachCopy()) {
+      const existing = targets.filter((uid) => !this.#deleted.has(uid))
+      const failure = targets.map((uid) => this.#deleted.get(uid)).find((each) => each !== undefined)
+      remaining.push(existing)
+      if (failure !== undefined) this.#fail(number, failure)
+      else if (existing.length === 0) copies.takeTracker(number)?.partDone(copies.takenSeqNo)
+    }
+
+    this.#deleted.clear()
+    this.#targets.clear()
+    for (const targets of remaining) {
+      this.#targets.push(targets.length)
+      for (const uid of targets) this.#targets.push(uid)
+    }
+  }
+
+  /** A peer that works reports the copies for a deleted queue, so a deletion matters only until then. */
+  #forgetUntargetedDeletions(): void {
+    if (this.#deleted.size === 0) return
+    const targeted = new Set(this.#eachCopy().flatMap(([, targets]) => targets))
+    for (const uid of this.#deleted.keys()) if (!targeted.has(uid)) this.#deleted.delete(uid)
+  }
+
   tick(): void {
     const { lane, metadata } = this.#options
     if (!this.#copies.isEmpty) this.#unreportedTicks += 1
+    if (lane.isOpen && this.#unreportedTicks <= REPORT_TICKS_MAX) this.#forgetUntargetedDeletions()
+    else this.#removeDeletedTargets()
     if (lane.isOpen || this.#wait?.hasEnded !== false) return
 
     const isDurable = (uid: QueueUid): boolean => metadata.current.queueByUid(uid)?.durable === true
@@ -199,15 +248,29 @@ export class ReplaySender implements ConfirmParts {
 
   /** The peer may have received some of the copies, but has not reported them. */
   #discard(copies: UnconfirmedPublishes, cause: Cause): void {
-    const { refusals, waiting, lane, incarnation } = this.#options
+    const { waiting, lane, incarnation } = this.#options
+    this.#removeDeletedTargets()
     for (const [number, targets] of this.#eachCopy()) {
-      const tracker = copies.takeTracker(number)
-      const hasArrived = this.#hasEndedInOrder || number <= this.#everReported
+      if (targets.length === 0) continue
+      const sentAs = { peer: lane.peer, incarnation, number }
+      const isKept = !this.#hasArrived(number) && waiting.keep(targets, copies.found, sentAs)
       // This node is stopping if it keeps the copy, so no client is left to ask for the outcome.
-      if (!hasArrived && waiting.keep(targets, copies.found, { peer: lane.peer, incarnation, number })) continue
-      if (tracker !== undefined || !hasArrived) failPart(refusals, tracker, copies.takenSeqNo, { cause }, copies.found)
+      if (isKept) copies.takeTracker(number)
+      else this.#fail(number, { cause })
     }
     this.received(copies.next - 1)
+  }
+
+  #hasArrived(number: number): boolean {
+    return this.#hasEndedInOrder || number <= this.#everReported
+  }
+
+  /** Fails the copy that is `found`. Without a tracker, a drop is recorded only if the peer may lack the message. */
+  #fail(number: number, failure: PartFailure): void {
+    const copies = this.#copies
+    const tracker = copies.takeTracker(number)
+    if (tracker !== undefined || !this.#hasArrived(number))
+      failPart(this.#options.refusals, tracker, copies.takenSeqNo, failure, copies.found)
   }
 
   #writeNumbering(): void {
