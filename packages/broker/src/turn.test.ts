@@ -18,6 +18,20 @@ function open() {
   return { time, turn, done, member }
 }
 
+test('a note that a queue schedules during the run ends its batch before the log is written (TURN-2)', () => {
+  const { turn, done, member } = open()
+  turn.setLogBatches({ beginBatch: () => done.push('begin batch'), endBatch: () => done.push('end batch') })
+  const publish = () => {
+    for (const name of ['first note', 'second note']) turn.notesDirty(member(name))
+    turn.logDirty()
+  }
+  turn.queueDirty(member('queue', publish))
+
+  turn.run()
+
+  expect(done).toEqual(['queue', 'begin batch', 'first note', 'second note', 'end batch', 'log'])
+})
+
 test('a turn does each kind of work once, in the order in which one feeds the next', () => {
   const { time, turn, done, member } = open()
   const outbox = member('outbox')

@@ -232,6 +232,8 @@ export class QueueParts {
     this.#countRecovered()
     this.lengthLimits.start()
     this.#messageLog.isSettled = (uid, index, position) => this.#isSettled(uid, index, position)
+    this.#messageLog.beforeWrite = () => this.#turn.flushNotes()
+    this.#turn.setLogBatches(this.#messageLog)
     this.#turn.setLogStart(() => this.#messageLog.flush())
     this.#maintainLater()
 

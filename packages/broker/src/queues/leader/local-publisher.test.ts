@@ -24,7 +24,6 @@ function open() {
     recordOffset: 0,
     beginMessage: (_isLogged: boolean, targets: number) => events.push(`record for ${targets}`),
     setTarget: (target: number, uid: string) => events.push(`target ${target}: ${uid}`),
-    beginBatch: () => events.push('batch'),
     endMessage: () => (log.appendedSequence += 1),
     retain: (_position: number, count: number) => events.push(`retain ${count}`),
   }
@@ -59,7 +58,7 @@ function open() {
       admission: { failure: { cause: 'maxLength' }, noteId: () => events.push(`${uid}: id`) },
       enqueue: (_position: number, _message: unknown, flags: number) => events.push(`${uid}: enqueue ${flags}`),
       note: (key: string) => events.push(`${uid}: note ${key}`),
-      notes: { scheduleFlush() {}, flush: () => events.push(`${uid}: flush notes`) },
+      notes: { scheduleFlush() {} },
       machine: { returns: { recall() {} } },
       pump: { notes: { safeUpTo: (index: number) => events.push(`${uid}: safe up to ${index}`) } },
     }
@@ -162,14 +161,12 @@ describe('a numbered publish', () => {
     expect(taken).toEqual([[7, isLogged]])
   })
 
-  test('shares a block with its note, also if a sync ends before the turn does', () => {
+  test('schedules its note before it is logged, so that both are in one batch (TURN-2)', () => {
     const { events, publisher, queue } = open()
-    publisher.produce(queue('q').admitted, { take() {} } as unknown as Producer, 7, PERSISTENT, false)
-    expect(events[0]).toBe('batch')
-
-    events.length = 0
-    for (const sequence of [0, 1]) publisher.durable(sequence)
-    expect(events).toEqual(['q: flush notes'])
+    const { admitted } = queue('q')
+    admitted.queue.notes.scheduleFlush = () => events.push('schedule note')
+    publisher.produce(admitted, { take() {} } as unknown as Producer, 7, PERSISTENT, false)
+    expect(events[0]).toBe('schedule note')
   })
 
   test('that the previous leader may have delivered is marked, for the next leader too', () => {

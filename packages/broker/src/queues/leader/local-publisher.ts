@@ -164,8 +164,6 @@ export class LocalPublisher {
   #gateReleasesLeft = 0
   readonly #onlyAdmitted: AdmittedMessage[] = []
   readonly #only: LocalQueue[] = []
-  /** The notes of the queues that have logged a numbered publish since the last sync. */
-  readonly #producerNotes = new Set<LocalQueue['notes']>()
 
   constructor(messageLog: MessageLog, turn: Turn, clock: Clock, unsyncedBytesMax: number, metadata: StoredMetadata) {
     this.#metadata = metadata
@@ -350,24 +348,11 @@ export class LocalPublisher {
     redelivered: boolean,
   ): LocalParts {
     const { queue } = admitted
-    const isLogged = message.isPersistent && queue.isDurable
-    producer.take(sequence, isLogged)
-    if (isLogged) {
-      this.#messageLog.beginBatch() // The producer's note must survive a crash together with the message.
-      this.#producerNotes.add(queue.notes)
-    }
+    producer.take(sequence, message.isPersistent && queue.isDurable)
+    queue.notes.scheduleFlush()
     this.#onlyAdmitted[0] = admitted
     if (redelivered) markNextRedelivered(queue)
-    const parts = this.publish(
-      this.#onlyAdmitted,
-      1,
-      message,
-      producer,
-      sequence,
-      redelivered ? MESSAGE_REDELIVERED : 0,
-    )
-    queue.notes.scheduleFlush()
-    return parts
+    return this.publish(this.#onlyAdmitted, 1, message, producer, sequence, redelivered ? MESSAGE_REDELIVERED : 0)
   }
 
   /** A publish of a message that the queue already has. It is safe when everything in the queue is. */
@@ -444,9 +429,6 @@ export class LocalPublisher {
 
   /** The log has synced everything up to `upTo`. */
   durable(upTo: number): void {
-    // The log may take its next block before the turn ends.
-    for (const notes of this.#producerNotes) notes.flush()
-    this.#producerNotes.clear()
     this.#pending.settle(upTo)
     this.#unstored.settle(this.#metadata.ownDisk.checkpoints.stored)
     if (this.#logGate.isShut && this.#messageLog.unsyncedBytes <= this.#unsyncedBytesMax / 2) this.#logGate.open()

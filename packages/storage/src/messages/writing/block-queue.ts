@@ -114,7 +114,7 @@ export class BlockQueue {
     const end = block.offset + block.bytes + entryBytes
     if (end + spareBytes <= segment.capacity) return segment
     if (batch !== 'open') return this.#open(entryBytes, spareBytes)
-    segment.capacity = end // A batch ends at the next flush, and its block has a limit.
+    segment.capacity = end // A batch lasts one turn, and its block has a limit.
     return segment
   }
 

@@ -20,11 +20,12 @@ async function setUp(fileBytes = SEGMENT_BYTES) {
   const { pages } = new TestMemory()
   const durable: number[] = []
   const failures: Error[] = []
-  const hooks = { onBlockDurable: () => {}, onDurable: () => {} }
+  const hooks = { beforeWrite: () => {}, onBlockDurable: () => {}, onDurable: () => {} }
   const commit = new GroupCommit({
     files,
     blocks,
     blockSequence: 40,
+    beforeWrite: () => hooks.beforeWrite(),
     onBlockDurable: (block) => {
       durable.push(block.lastSequence)
       hooks.onBlockDurable()
@@ -53,6 +54,15 @@ test('a block is written at once, and its segment records the durable blocks', a
   expect([durable, commit.isWriting, commit.hasFailed]).toEqual([[1, 2], false, false])
   expect(first).toMatchObject({ pendingBlocks: 0, durableBlocks: 2, lastBlockAt: 636 })
   expect(first).toMatchObject({ firstSequence: 41, lastSequence: 42 })
+})
+
+test('an entry that is appended just before a write joins its block, also after a sync', async () => {
+  const { commit, durable, hooks, append, write } = await setUp()
+  hooks.beforeWrite = append
+  append()
+  commit.start()
+  await write()
+  expect(durable).toEqual([2, 4])
 })
 
 test('a block that ends with its file is written at once', async () => {

@@ -32,6 +32,8 @@ interface GroupCommitOptions {
   readonly blocks: BlockQueue
   /** The sequence of the last block on disk. */
   readonly blockSequence: number
+  /** Called before a block is taken for writing, so that the entries appended during this call can still join it. */
+  beforeWrite(): void
   /** Called after a block is synced. Entries appended during this call are flushed with the next block. */
   onBlockDurable(block: Block): void
   /** Called after `onBlockDurable`. It must return quickly, because the next write waits for it. */
@@ -108,6 +110,7 @@ export class GroupCommit {
 
   #startNext(): void {
     if (this.#writing !== undefined || this.#failed) return
+    this.#options.beforeWrite()
     const block = this.#options.blocks.take()
     if (block === undefined) return
     this.#writing = block

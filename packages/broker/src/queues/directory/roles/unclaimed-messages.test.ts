@@ -26,12 +26,12 @@ function open(notes: readonly Note[], { indexes = [4, 5], wasLagging = false, is
     releaseQueue: () => logged.push('release queue'),
     releaseFrom: (_uid: number, position: number) => logged.push(`release ${position}`),
     pauseCompaction: () => () => {},
-    flush: () => logged.push('flush'),
   }
   const column = Float64Array.from(indexes)
   const recovered = { indexes: column, positions: column, bodies: column, notes: new Map(notes) }
   const queues = new Map([[uid, recovered as unknown as RecoveredQueue]])
   const turn = new Turn(new ManualTime())
+  turn.logDirty = () => logged.push('flush')
   const unclaimed = new UnclaimedMessages(
     queues,
     messageLog as unknown as MessageLog,

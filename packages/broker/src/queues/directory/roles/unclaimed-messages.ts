@@ -94,7 +94,7 @@ export class UnclaimedMessages {
     const { firsts, counts, size } = IndexRuns.of(recovered.indexes)
     if (size > 0) this.#messageLog.appendSettle(uid, recovered.lastEpoch, recovered.lastIndex, firsts, counts, size)
     this.release(uid)
-    this.#messageLog.flush() // A new replica is in sync only once all earlier appends are durable.
+    this.#turn.logDirty() // A new replica is in sync only once all earlier appends are durable.
   }
 
   /** Called periodically. Checks a limited number of queues, and continues with the others in the next call. */

@@ -174,9 +174,9 @@ export class QueueNotes implements TurnMember {
     for (const [key, text] of changed) this.set(key, text)
   }
 
-  /** Logs the changed producers at the end of the turn, so that their notes follow their messages. */
+  /** Precedes a producer's message. Its note then follows it in the same block of the log (TURN-2). */
   scheduleFlush(): void {
-    if (!this.isFlushScheduled && this.#isLogged) this.#dependencies.turn.queueDirty(this)
+    if (!this.isFlushScheduled && this.#isLogged) this.#dependencies.turn.notesDirty(this)
   }
 
   flush(): void {

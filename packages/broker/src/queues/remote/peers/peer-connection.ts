@@ -286,7 +286,7 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#replayReceiver.tick()
   }
 
-  /** The log has synced a block, and may begin the next one at once. */
+  /** The log has synced a block. */
   logSynced(): void {
     this.#replayReceiver.logSynced()
   }

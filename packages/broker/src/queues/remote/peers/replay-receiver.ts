@@ -3,7 +3,7 @@
  *
  * REPLAY-5 A note in the message log follows the logged publishes of each turn, and has the number of the next one. A
  * number is reported only when that note is synced. So after a restart, each logged publish is either covered by the note
- * or sent again, and both only if a crash has separated the two despite `MessageLog.beginBatch` (decision 0071).
+ * or sent again, and both only if a crash has split a turn of several megabytes (TURN-2).
  * REPLAY-6 A transient publish needs no note, so a restarted node cannot know whether it has had one, and skips it.
  * REPLAY-7 A node that stops in order reports every publish that it has handled, and handles none after that. It closes
  * the lane, which discards the batches in transit, only when the peer has answered a barrier behind that report, or
@@ -40,11 +40,8 @@ const HUNG_TICKS = 3
 const NOTE_PREFIX = 'replay '
 
 export interface ReceiverOptions extends ReplayOptions {
-  readonly messageLog: Pick<
-    MessageLog,
-    'appendedSequence' | 'durableSequence' | 'beginBatch' | 'appendNodeNote' | 'nodeNotes'
-  >
-  readonly turn: Pick<Turn, 'queueDirty' | 'logDirty'>
+  readonly messageLog: Pick<MessageLog, 'appendedSequence' | 'durableSequence' | 'appendNodeNote' | 'nodeNotes'>
+  readonly turn: Pick<Turn, 'notesDirty' | 'logDirty'>
   /** Stops the peer's publishers until the gate opens. */
   readonly stopPeer: (gate: FlowGate) => void
 }
@@ -120,8 +117,7 @@ export class ReplayReceiver implements TurnMember {
       this.#unnotedFirst = this.#next
       this.#unnotedBytes = this.#bytes
       this.#unnotedSequence = this.#options.messageLog.appendedSequence
-      this.#options.messageLog.beginBatch()
-      this.#options.turn.queueDirty(this)
+      this.#options.turn.notesDirty(this)
     }
     if (this.#next < this.#firstNew) return false
     if (!this.isFromBeforeRestart) return true
@@ -239,10 +235,9 @@ export class ReplayReceiver implements TurnMember {
     this.report()
   }
 
-  /** The log has synced a block, and may begin the next one at once. */
+  /** The log has synced a block. */
   logSynced(): void {
     this.#unsyncedTicks = 0
-    this.flush()
     if (this.#gate.isShut) this.report()
   }
 
