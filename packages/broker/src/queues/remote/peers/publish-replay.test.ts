@@ -92,7 +92,7 @@ function withOpenSession() {
   const sender = new ReplaySender({ lane, metadata, refusals, track: () => 1 }, slabs, { nowMs: 0 })
   const message = new MessageRef()
   message.begin(Buffer.alloc(100), 0, 100, true, 100, 0, NO_TTL)
-  const loseQueue = (uid) => sender.queueDeleted({ uid, name: 'q', settings: {} }, true)
+  const loseQueue = (uid, state = 'running') => sender.queueDeleted({ uid, name: 'q', state, settings: {} }, true)
   return { sender, causes, loseQueue, publish: (uid, tracker) => sender.publish([uid], 1, message, tracker, 0) }
 }
 
@@ -106,6 +106,18 @@ test('REPLAY-10: a peer that stops in order has time to report the publishes for
   for (let tick = 0; tick < 5; tick += 1) sender.tick()
 
   expect(causes).toEqual([])
+})
+
+test('REPLAY-10: no report is awaited for the lost queue of a peer that was declared unreachable', () => {
+  const { sender, causes, loseQueue, publish } = withOpenSession()
+  publish(1)
+  publish(1)
+  loseQueue(1, 'down')
+
+  sender.received(1) // The peer resumes, reports what it had before, and parks the rest (REPLAY-3).
+  sender.tick()
+
+  expect(causes).toEqual(['leaderUnreachable'])
 })
 
 test('REPLAY-10: the late answer for a lost queue settles no other publish', () => {

@@ -74,6 +74,8 @@ export class ReplaySender implements ConfirmParts {
   readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   /** REPLAY-10. The deleted queues that copies may have as targets, each with the failure of its part. */
   readonly #deleted = new Map<QueueUid, PartFailure | undefined>()
+  /** One of those queues was down, so the peer parks the copies instead of reporting them (REPLAY-3). */
+  #wasDeletedWhileDown = false
   /** It holds the copies from the end of a session until the next one. */
   #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
   readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
@@ -197,6 +199,7 @@ export class ReplaySender implements ConfirmParts {
     const isFailed = (isLost || isExpiryLossless(queue)) && !servesCleanSessions(queue)
     const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
     this.#deleted.set(queue.uid, isFailed ? { cause, queue } : undefined)
+    this.#wasDeletedWhileDown ||= isLost && queue.state === 'down' && queue.leader === this.#options.lane.peer
   }
 
   /** REPLAY-10. A copy without targets is still sent again, because the numbers have no gaps. */
@@ -213,6 +216,7 @@ export class ReplaySender implements ConfirmParts {
     }
 
     this.#deleted.clear()
+    this.#wasDeletedWhileDown = false
     this.#targets.clear()
     for (const targets of remaining) {
       this.#targets.push(targets.length)
@@ -230,7 +234,8 @@ export class ReplaySender implements ConfirmParts {
   tick(): void {
     const { lane, metadata } = this.#options
     if (!this.#copies.isEmpty) this.#unreportedTicks += 1
-    if (lane.isOpen && this.#unreportedTicks <= REPORT_TICKS_MAX) this.#forgetUntargetedDeletions()
+    const isReporting = lane.isOpen && this.#unreportedTicks <= REPORT_TICKS_MAX && !this.#wasDeletedWhileDown
+    if (isReporting) this.#forgetUntargetedDeletions()
     else this.#removeDeletedTargets()
     if (lane.isOpen || this.#wait?.hasEnded !== false) return
 
