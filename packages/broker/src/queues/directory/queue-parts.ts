@@ -233,6 +233,8 @@ export class QueueParts {
     this.#countRecovered()
     this.lengthLimits.start()
     this.#messageLog.isSettled = (uid, index, position) => this.#isSettled(uid, index, position)
+    this.#messageLog.beforeWrite = () => this.#turn.flushNotes()
+    this.#turn.setLogBatches(this.#messageLog)
     this.#turn.setLogStart(() => this.#messageLog.flush())
     this.#maintainLater()
 
@@ -251,6 +253,7 @@ export class QueueParts {
         (events) => {
           activity.onEvents(events, this.#nodeId, this.#metadata.current, this.#clock)
           this.standby.onEvents(events)
+          this.links.onEvents(events)
           this.roles.onEvents(events)
           this.mirrors.onEvents(events)
           this.streams.onEvents(events)
