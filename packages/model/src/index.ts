@@ -184,7 +184,7 @@ export {
   standbysOf,
 } from './standby/standby-replicas.ts'
 export { isCopyPaused, syncsAutomatically } from './state/automatic-copies.ts'
-export { isVhostDeletion } from './state/change-history.ts'
+export { isVhostDeletion, shareOwner } from './state/change-history.ts'
 export { performAll } from './state/decision.ts'
 export {
   arbiterOf,

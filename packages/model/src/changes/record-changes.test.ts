@@ -161,6 +161,14 @@ test('long texts reach the limit in bytes, and one vhost does not displace anoth
   expect(lines()).toContain('purge queue first')
 })
 
+test("one user's refusals outside a vhost do not displace those of another (CHANGES-3)", () => {
+  const { apply, lines } = setUp()
+  const refused = (name, at, actor) => record({ ...purge(name, at, { actor }), vhost: '', error: 'accessRefused' })
+  apply(refused('first', 0, ANN))
+  for (let i = 1; i < 1_500; i += 1) apply(refused('flood', i, actorOf({ user: 'bob', protocol: 'http' })))
+  expect(lines()).toContain('purge queue first')
+})
+
 test('a restored history continues like the original (CHANGES-1)', () => {
   const { metadata, apply } = setUp()
   const churn = (target, from) => {

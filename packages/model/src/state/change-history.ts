@@ -4,7 +4,7 @@
  *
  * CHANGES-1 Nodes that have applied the same log have the same history, whether they replayed it or restored a snapshot.
  * CHANGES-2 Each section has a limit in entries and bytes, and an entry displaces only entries of its own section.
- * CHANGES-3 A full section drops the oldest entries of the vhosts that have more than an equal share.
+ * CHANGES-3 A full section drops the oldest entries of the owners (`shareOwner`) that have more than an equal share.
  * CHANGES-4 An entry that is reported again is stored once. It can only add its number of messages.
  * CHANGES-5 An entry from the losing side of a partition is inserted by its time, so it displaces no newer entry first.
  */
@@ -103,6 +103,11 @@ export function isVhostDeletion({ action, kind, error }: ChangeEntry): boolean {
   return action === 'delete' && kind === 'vhost' && error === undefined
 }
 
+/** CHANGES-3. The vhost, or for a refusal outside any vhost the user, because every user can cause such refusals. */
+export function shareOwner({ vhost, error, actor }: ChangeEntry): string {
+  return vhost === '' && error !== undefined ? `\0${actor?.user ?? ''}` : vhost
+}
+
 class Section {
   changes: StoredChange[] = []
   readonly #bytesMax: number
@@ -135,23 +140,26 @@ class Section {
 
   #trim(targetBytes: number): void {
     // Temporary queues cause a trim every few hundred commands, and they are usually in one vhost.
-    const firstVhost = this.changes[0]?.entry.vhost
-    if (this.changes.every(({ entry }) => entry.vhost === firstVhost)) {
+    const firstOwner = this.changes[0] && shareOwner(this.changes[0].entry)
+    if (this.changes.every(({ entry }) => shareOwner(entry) === firstOwner)) {
       let count = 0
       for (; this.#bytes > targetBytes; count += 1) this.#bytes -= (this.changes[count] as StoredChange).bytes // Within bounds.
       this.changes = this.changes.slice(count)
       return
     }
 
-    const byVhost = new Map<string, number>()
-    for (const { entry, bytes } of this.changes) byVhost.set(entry.vhost, (byVhost.get(entry.vhost) ?? 0) + bytes)
-    const share = equalShare([...byVhost.values()], targetBytes)
+    const byOwner = new Map<string, number>()
+    for (const { entry, bytes } of this.changes) {
+      const owner = shareOwner(entry)
+      byOwner.set(owner, (byOwner.get(owner) ?? 0) + bytes)
+    }
+    const share = equalShare([...byOwner.values()], targetBytes)
     const kept: StoredChange[] = []
     for (const change of this.changes) {
-      const { vhost } = change.entry
-      const used = this.#bytes > targetBytes ? (byVhost.get(vhost) ?? 0) : 0
+      const owner = shareOwner(change.entry)
+      const used = this.#bytes > targetBytes ? (byOwner.get(owner) ?? 0) : 0
       if (used > share) {
-        byVhost.set(vhost, used - change.bytes)
+        byOwner.set(owner, used - change.bytes)
         this.#bytes -= change.bytes
       } else kept.push(change)
     }

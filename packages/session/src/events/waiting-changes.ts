@@ -1,4 +1,4 @@
-import type { ChangeEntry } from '@warren/model'
+import { type ChangeEntry, shareOwner } from '@warren/model'
 
 /** The entries that wait to be recorded. A full list makes space at the expense of the share with the most entries. */
 export class WaitingChanges {
@@ -48,7 +48,7 @@ export class WaitingChanges {
   }
 }
 
-/** Each vhost has one share for requests, and one for automatic deletions. */
-function shareOf({ vhost, cause }: ChangeEntry): string {
-  return `${cause === undefined ? 'requested' : 'automatic'} ${vhost}`
+/** Each owner has one share for requests, and one for automatic deletions. */
+function shareOf(entry: ChangeEntry): string {
+  return `${entry.cause === undefined ? 'requested' : 'automatic'} ${shareOwner(entry)}`
 }
