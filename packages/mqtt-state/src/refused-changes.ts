@@ -40,7 +40,7 @@ export function reportRefusedSubscriptions(
 
   const { filter, error } = refused[0]
   const name = isShared(filter) ? sharedQueueName(filter) : queueNames[1]
-  const detail = `topic filter '${filter}'${refused.length > 1 ? `, and ${refused.length - 1} more` : ''}`
+  const detail = refused.length > 1 ? `${refused.length} topic filters, first '${filter}'` : `topic filter '${filter}'`
   const binding = { kind: 'binding', vhost: space.vhost, name, related: space.exchange, detail } as const
   broker.changes.report({ action: 'create', ...binding }, { actor: session.actor }, error)
 }

@@ -62,7 +62,7 @@ test('the refused subscriptions of one packet have one entry', async () => {
       kind: 'binding',
       name: SESSION,
       related: 'amq.topic',
-      detail: "topic filter 'secret/1', and 1 more",
+      detail: "2 topic filters, first 'secret/1'",
       error: 'topicAccessRefused',
     },
   ])
