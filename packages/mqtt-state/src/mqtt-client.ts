@@ -1,7 +1,7 @@
 /** The node's side of one MQTT connection: it joins the session's parts, and takes them through opening and closing. */
 
 import { withMqttOrigin } from '@warren/codec'
-import { present } from '@warren/kernel'
+import { type NodeId, present } from '@warren/kernel'
 import type { Command, QueueRecord } from '@warren/model'
 import { type Backpressure, type BrokerContext, interceptIncoming, type SessionError, whenAll } from '@warren/session'
 import type { ClientContext, MqttNode } from './client-context.ts'
@@ -84,6 +84,8 @@ export class MqttClient implements MqttSession, ClientContext {
   ticket: Ticket | undefined = undefined
   /** The highest `connectedMs` of the fences that arrived during the connection's own takeover, or 0. */
   deferredFenceMs = 0
+  /** The other nodes that were asked to raise the connection's fence. Undefined without one, and after CONNACK. */
+  fencedNodes: readonly NodeId[] | undefined = undefined
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined
@@ -372,6 +374,7 @@ export class MqttClient implements MqttSession, ClientContext {
     this.#createParts(claimed, () => {
       this.#registerWill()
       this.#isAccepted = true
+      this.fencedNodes = undefined
       this.sink.opened(claimed?.isPresent === true)
       this.#resume(claimed)
       resume()

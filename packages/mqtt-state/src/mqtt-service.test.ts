@@ -69,6 +69,34 @@ describe('a takeover', () => {
     expect([greeting, askedFor('mqtt.fence'), client.namesOriginUntilMs]).toEqual([['opened'], nodes, untilMs])
   })
 
+  test.each([
+    ['withdraws its fence if the connection ends before CONNACK', false],
+    ['keeps its fence if the connection ends after CONNACK', true],
+  ])('%s', (_, isAccepted) => {
+    const { node, fences, connect, askedFor } = open(NODES)
+    node.answer = (to, name) => (to === 'c' ? undefined : accept(to, name))
+    node.broker.metadata.propose = () => {} // A stored session is never opened.
+    const { client, greeting } = connect(isAccepted ? {} : { cleanStart: false, expirySeconds: 60 })
+    expect(greeting).toEqual(isAccepted ? ['opened'] : [])
+    expect(fences.fenceMs(KEY)).toBe(client.connectedMs)
+
+    client.close(false)
+    node.settle()
+
+    expect(fences.fenceMs(KEY)).toBe(isAccepted ? client.connectedMs : 0)
+    expect(askedFor('mqtt.fence')).toEqual(isAccepted ? ['b'] : ['b', 'b'])
+  })
+
+  test('whose fence is withdrawn leaves the fence of an earlier or a later connection', () => {
+    const { node, fences } = open(NODES)
+    for (const connectedMs of [5, 7]) node.receive('mqtt.fence', { key: KEY, connectedMs })
+
+    node.receive('mqtt.fence', { key: KEY, connectedMs: 6, isWithdrawn: true })
+    expect(fences.fenceMs(KEY)).toBe(7)
+    node.receive('mqtt.fence', { key: KEY, connectedMs: 7, isWithdrawn: true })
+    expect(fences.fenceMs(KEY)).toBe(5)
+  })
+
   test('repeats its fence until a running node has answered', () => {
     const { node, connect, askedFor } = open(NODES)
     node.answer = (to) => (to === 'c' ? undefined : true)

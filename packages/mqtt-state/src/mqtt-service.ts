@@ -76,6 +76,9 @@ interface Eviction {
  */
 type TakeoverAnswer = Eviction | 'finishing'
 
+/** A node of 0.7 ignores `isWithdrawn`, and keeps the fence. */
+type FenceRequest = { readonly key: string; readonly connectedMs: number; readonly isWithdrawn?: true }
+
 export class MqttService implements BrokerExtension, ClientRegistry {
   readonly broker: BrokerContext
   readonly notes: SessionNotes
@@ -91,7 +94,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   readonly operations: MqttOperations
   readonly #groups: SharedGroups
   readonly #takeovers: BatchedRequest<Takeover, TakeoverAnswer>
-  readonly #fences: BatchedRequest<{ readonly key: string; readonly connectedMs: number }, true>
+  readonly #fences: BatchedRequest<FenceRequest, true>
   readonly #clients = new Map<string, MqttClient>()
   /** The connections for which takeovers wait. A later connection may have replaced them in `#clients`. */
   readonly #timeExchange: ClusterTimeExchange
@@ -123,10 +126,12 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     this.#takeovers = new BatchedRequest(broker, { name: 'mqtt.takeover', batchMax: 256 }, (takeover, done) =>
       this.#answerTakeover(takeover, takeover.isRepeated ? undefined : this.#clients.get(takeover.key), done),
     )
-    this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, ({ key, connectedMs }, done) => {
-      this.willFences.raise(key, connectedMs)
+    this.#fences = new BatchedRequest(broker, { name: 'mqtt.fence', batchMax: 256 }, (request, done) => {
+      const { key, connectedMs, isWithdrawn = false } = request
+      if (isWithdrawn) this.willFences.withdraw(key, connectedMs)
+      else this.willFences.raise(key, connectedMs)
       done(true)
-      this.#endReplaced(key, connectedMs)
+      if (!isWithdrawn) this.#endReplaced(key, connectedMs)
     })
     this.operations = new MqttOperations(this, this.#clients, (key, done) =>
       this.#evictEverywhere({ key, endsSession: true, isDeletion: true }, { earlier: this.#clients.get(key) }, () =>
@@ -204,6 +209,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   forget(client: MqttClient): void {
     if (this.#clients.get(client.key) === client) this.#clients.delete(client.key)
     this.#finishing.remove(client)
+    this.#withdrawFence(client)
   }
 
   closing(client: MqttClient): void {
@@ -285,6 +291,12 @@ export class MqttService implements BrokerExtension, ClientRegistry {
   #raiseFence(client: MqttClient, nodes: readonly NodeId[], done: () => void): void {
     const { metadata, clock, nodeId } = this.broker
     const { key, connectedMs } = client
+    if (!client.isOpen) {
+      done() // The connection will never be accepted.
+      return
+    }
+
+    client.fencedNodes = nodes
     const unaware = new Set(Array.from(metadata.current.members(), ({ id, running }) => (running ? id : nodeId)))
     unaware.delete(nodeId)
     this.willFences.raise(key, connectedMs)
@@ -298,6 +310,13 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       for (const node of unaware) this.#repeatFence(client, node)
       done()
     })
+  }
+
+  /** A connection that was never accepted must not keep the will of an earlier one from being published. */
+  #withdrawFence({ key, connectedMs, fencedNodes }: MqttClient): void {
+    if (fencedNodes === undefined) return
+    this.willFences.withdraw(key, connectedMs)
+    for (const node of fencedNodes) this.#fences.ask(node, { key, connectedMs, isWithdrawn: true }, () => {})
   }
 
   /** A node that returns before it is declared down keeps its connections, so it must still learn of the takeover. */

@@ -4,7 +4,8 @@
  *
  * A takeover publishes the earlier will before the new connection is accepted, so a takeover alone raises no fence. The
  * new connection raises it if some node did not confirm the takeover: by a request before CONNACK, and by the origin in its
- * own messages if the request did not reach every node.
+ * own messages if the request did not reach every node. A connection that ends without being accepted withdraws its fence,
+ * because the earlier connection may still be open on a node that the takeover has missed.
  *
  * Two connections on different sides of a partition can be ordered only by time, and the wall clocks of nodes may differ.
  * So `connectedMs` is in cluster time: each takeover advances the nodes' time to that of the node that is furthest ahead.
@@ -26,6 +27,8 @@ interface Entry {
   latestMs: number
   /** The wills of earlier connections are discarded. */
   fenceMs: number
+  /** The value of `fenceMs` before it was last raised. */
+  formerFenceMs: number
 }
 
 /** Client ids are unique within a vhost. */
@@ -85,7 +88,15 @@ export class WillFences implements ExtensionListener {
     this.advanceTo(connectedMs)
     const entry = this.#renew(key)
     entry.latestMs = Math.max(entry.latestMs, connectedMs)
-    entry.fenceMs = Math.max(entry.fenceMs, connectedMs)
+    if (connectedMs <= entry.fenceMs) return
+    entry.formerFenceMs = entry.fenceMs
+    entry.fenceMs = connectedMs
+  }
+
+  /** Undoes `raise`, unless a later connection has raised the fence since. */
+  withdraw(key: string, connectedMs: number): void {
+    const entry = this.#find(key)
+    if (entry?.fenceMs === connectedMs) entry.fenceMs = entry.formerFenceMs
   }
 
   /** Hot. Whether the message is a will that comes too late. A dead-lettered will was in time for its first queue. */
@@ -114,7 +125,7 @@ export class WillFences implements ExtensionListener {
   }
 
   #renew(key: string): Entry {
-    const entry = this.#find(key) ?? { latestMs: 0, fenceMs: 0 }
+    const entry = this.#find(key) ?? { latestMs: 0, fenceMs: 0, formerFenceMs: 0 }
     if (this.#current.entries.has(key)) return entry
     const bytes = ENTRY_BYTES + 2 * key.length
     if (this.#current.bytes > SHARE_PART_MAX * this.#account.node.shares.deduplication.limitBytes) this.#endPeriod()
