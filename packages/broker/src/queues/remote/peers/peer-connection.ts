@@ -274,6 +274,10 @@ export class PeerConnection implements PeerLaneListener, TurnMember {
     this.#replaySender.queueDeleted(queue, isLost)
   }
 
+  deletionsApplied(): void {
+    this.#replaySender.deletionsApplied()
+  }
+
   queueFellAsleep(uid: QueueUid): void {
     this.#produced?.queueFellAsleep(uid)
     this.queueClosed(uid)

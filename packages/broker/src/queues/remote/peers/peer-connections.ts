@@ -89,6 +89,7 @@ export class PeerConnections implements DataLaneListener {
       if (event.kind === 'queueDeleted')
         this.#queueDeleted(event.queue, event.reason === 'memberRemoved' || event.reason === 'nodeDown')
     }
+    for (const peer of this.#peers.values()) peer.deletionsApplied()
   }
 
   #queueDeleted(queue: QueueRecord, isLost: boolean): void {

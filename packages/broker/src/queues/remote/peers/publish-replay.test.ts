@@ -89,11 +89,15 @@ function withOpenSession() {
   const causes = []
   const refusals = { record: ({ cause }) => causes.push(cause) }
   const metadata = { current: { member: () => undefined } }
-  const sender = new ReplaySender({ lane, metadata, refusals, track: () => 1 }, slabs, { nowMs: 0 })
+  const sender = new ReplaySender({ lane, metadata, refusals, track: () => 1, scheduleFlush() {} }, slabs, { nowMs: 0 })
   const message = new MessageRef()
   message.begin(Buffer.alloc(100), 0, 100, true, 100, 0, NO_TTL)
-  const loseQueue = (uid, state = 'running') => sender.queueDeleted({ uid, name: 'q', state, settings: {} }, true)
-  return { sender, causes, loseQueue, publish: (uid, tracker) => sender.publish([uid], 1, message, tracker, 0) }
+  function loseQueue(uids, state = 'running', isLost = true) {
+    for (const uid of [uids].flat()) sender.queueDeleted({ uid, name: 'q', state, settings: {} }, isLost)
+    sender.deletionsApplied()
+  }
+  const publish = (uids, tracker) => sender.publish([uids].flat(), [uids].flat().length, message, tracker, 0)
+  return { sender, lane, causes, loseQueue, publish }
 }
 
 test('REPLAY-10: a peer that stops in order has time to report the publishes for its lost queue', () => {
@@ -111,13 +115,36 @@ test('REPLAY-10: a peer that stops in order has time to report the publishes for
 test('REPLAY-10: no report is awaited for the lost queue of a peer that was declared unreachable', () => {
   const { sender, causes, loseQueue, publish } = withOpenSession()
   publish(1)
-  publish(1)
   loseQueue(1, 'down')
 
-  sender.received(1) // The peer resumes, reports what it had before, and parks the rest (REPLAY-3).
-  sender.tick()
+  sender.received(1) // The peer resumes, and skips the publish.
 
   expect(causes).toEqual(['leaderUnreachable'])
+})
+
+test('REPLAY-10: a restarted peer does not hide the drop for each of its lost queues', () => {
+  const { sender, causes, loseQueue, publish } = withOpenSession()
+  publish([1, 2])
+  sender.closed()
+  sender.opened()
+
+  loseQueue([1, 2])
+  sender.received(1)
+
+  expect(causes).toEqual(['leaderUnreachable', 'leaderUnreachable'])
+})
+
+test('REPLAY-10: the deletion of a queue that is down is a drop once the session has ended', () => {
+  const { sender, lane, causes, loseQueue, publish } = withOpenSession()
+  publish(1)
+  loseQueue(1, 'down', false)
+  for (let tick = 0; tick < 5; tick += 1) sender.tick()
+  expect(causes).toEqual([])
+
+  lane.isOpen = false
+  sender.tick()
+
+  expect(causes).toEqual(['queueDeleted'])
 })
 
 test('REPLAY-10: the late answer for a lost queue settles no other publish', () => {

@@ -11,8 +11,9 @@
  * REPLAY-4 If the publish has a tracker (see `deferPart`), the copy stays until it is answered. The receiver
  * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
  * REPLAY-10 Unless the peer is reporting, a deleted queue is removed from the targets of the copies. Its part counts as
- * stored if it was deleted on request. It fails if the queue was lost with its node, and under EXPIRY-3. A snapshot does
- * not say why a queue is gone, so those copies keep their target.
+ * stored if it was deleted on request. It fails if the queue was lost with its node. It also fails, once the session has
+ * ended, under EXPIRY-3, and if the queue was down: the other side of a partition may keep that queue. A snapshot does not
+ * say why a queue is gone, so those copies keep their target.
  *
  * The lane's limits and `HELD_BYTES_MAX` bound the copies. They wait as in WAITING-3.
  */
@@ -74,8 +75,10 @@ export class ReplaySender implements ConfirmParts {
   readonly #withoutCopy = new Map<number, { readonly tracker: ConfirmParts; readonly seqNo: number }>()
   /** REPLAY-10. The deleted queues that copies may have as targets, each with the failure of its part. */
   readonly #deleted = new Map<QueueUid, PartFailure | undefined>()
-  /** One of those queues was down, so the peer parks the copies instead of reporting them (REPLAY-3). */
-  #wasDeletedWhileDown = false
+  /** The peer has lost one of those queues, and may report copies that it has parked (REPLAY-3) and then skipped. */
+  #mayReportSkipped = false
+  /** The number of the last copy that was sent again. */
+  #lastResent = -1
   /** It holds the copies from the end of a session until the next one. */
   #wait: Wait<UnconfirmedPublishes, NodeWaitEnd> | undefined = undefined
   readonly #endings: WaitEndings<UnconfirmedPublishes, NodeWaitEnd> = {
@@ -158,6 +161,7 @@ export class ReplaySender implements ConfirmParts {
   /** Sends the copies before any other publish of the session, so that none is overtaken. */
   #resend(copies: UnconfirmedPublishes): void {
     this.#writeNumbering()
+    this.#lastResent = copies.next - 1
     for (const [number, targets] of this.#eachCopy()) {
       const sequence = copies.hasTracker(number) ? this.#options.track(this, number) : 0
       writePublish(this.#options.lane.writer, KIND_NUMBERED_PUBLISH, sequence, targets, targets.length, copies.found)
@@ -196,27 +200,39 @@ export class ReplaySender implements ConfirmParts {
   /** As `ResendBuffer.deleted`. `isLost`: the queue went with its node, and was not deleted on request. */
   queueDeleted(queue: QueueRecord, isLost: boolean): void {
     if (this.#copies.isEmpty) return
-    const isFailed = (isLost || isExpiryLossless(queue)) && !servesCleanSessions(queue)
+    const { lane } = this.#options
+    const wasDown = queue.state === 'down'
+    const isFailed = (isLost || wasDown || isExpiryLossless(queue)) && !servesCleanSessions(queue)
     const cause = isLost ? 'leaderUnreachable' : 'queueDeleted'
     this.#deleted.set(queue.uid, isFailed ? { cause, queue } : undefined)
-    this.#wasDeletedWhileDown ||= isLost && queue.state === 'down' && queue.leader === this.#options.lane.peer
+
+    const wasInterrupted = wasDown || !lane.isOpen || this.#copies.oldest <= this.#lastResent
+    this.#mayReportSkipped ||= isLost && queue.leader === lane.peer && wasInterrupted
+  }
+
+  /** Follows the calls of `queueDeleted` for one change of the metadata. */
+  deletionsApplied(): void {
+    if (this.#mayReportSkipped) this.#removeDeletedTargets()
+    this.#mayReportSkipped = false
   }
 
   /** REPLAY-10. A copy without targets is still sent again, because the numbers have no gaps. */
   #removeDeletedTargets(): void {
-    if (this.#deleted.size === 0) return
+    // A silent peer may have delivered the copies for a queue that was deleted on request, or may still count their drop.
+    const { isOpen } = this.#options.lane
+    const removed = new Map([...this.#deleted].filter(([, failure]) => !isOpen || failure?.cause !== 'queueDeleted'))
+    if (removed.size === 0) return
+
     const copies = this.#copies
     const remaining: (readonly QueueUid[])[] = []
     for (const [number, targets] of this.#eachCopy()) {
-      const existing = targets.filter((uid) => !this.#deleted.has(uid))
-      const failure = targets.map((uid) => this.#deleted.get(uid)).find((each) => each !== undefined)
+      const existing = targets.filter((uid) => !removed.has(uid))
       remaining.push(existing)
-      if (failure !== undefined) this.#fail(number, failure)
-      else if (existing.length === 0) copies.takeTracker(number)?.partDone(copies.takenSeqNo)
+      for (const failure of targets.flatMap((uid) => removed.get(uid) ?? [])) this.#fail(number, failure)
+      if (existing.length === 0) copies.takeTracker(number)?.partDone(copies.takenSeqNo)
     }
 
-    this.#deleted.clear()
-    this.#wasDeletedWhileDown = false
+    for (const uid of removed.keys()) this.#deleted.delete(uid)
     this.#targets.clear()
     for (const targets of remaining) {
       this.#targets.push(targets.length)
@@ -234,8 +250,7 @@ export class ReplaySender implements ConfirmParts {
   tick(): void {
     const { lane, metadata } = this.#options
     if (!this.#copies.isEmpty) this.#unreportedTicks += 1
-    const isReporting = lane.isOpen && this.#unreportedTicks <= REPORT_TICKS_MAX && !this.#wasDeletedWhileDown
-    if (isReporting) this.#forgetUntargetedDeletions()
+    if (lane.isOpen && this.#unreportedTicks <= REPORT_TICKS_MAX) this.#forgetUntargetedDeletions()
     else this.#removeDeletedTargets()
     if (lane.isOpen || this.#wait?.hasEnded !== false) return
 
