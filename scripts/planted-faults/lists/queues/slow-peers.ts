@@ -17,7 +17,7 @@ export const SLOW_PEER_FAULTS: readonly PlantedFault[] = [
     'copies-without-a-window': ['window?.capacityFor(this)', 'undefined', 'COPYWINDOW-1'],
   }),
   ...faultsIn('slow-peers', `${QUEUES}/mirror/mirror-leader.ts`, SCRIPTED, {
-    'nacks-during-readmission': ['if (this.#rejoinUntilMs === 0)', 'if (false)', 'MIRROR-8'],
+    'nacks-during-readmission': ['if (this.#hasReachedMinimum)', 'if (false)', 'MIRROR-8'],
   }),
   ...faultsIn('slow-peers', `${QUEUES}/mirror/mirrored-queue.ts`, SCRIPTED, {
     'ignores-a-log-backlog': [' || lane.hasLogBacklog === true', '', 'LOGBACKLOG-1'],

@@ -27,7 +27,8 @@ function open(record: object = {}, count = 0) {
   const events: string[] = []
   const stored = new Set(Array.from({ length: count }, (_, at) => at + 1))
   const lanes = new Map([b, c, d, e].map((node) => [node, new RecordedLane()]))
-  const nodes = { down: [] as NodeId[], incarnation: 1 }
+  const nodes = { down: [] as NodeId[], demoted: [] as NodeId[], incarnation: 1 }
+  const member = (node: NodeId) => (nodes.demoted.includes(node) ? { demotion: 'slow' } : undefined)
   const queue = {
     uid: 7,
     epoch: 2,
@@ -58,7 +59,7 @@ function open(record: object = {}, count = 0) {
       clock: time,
       timers: time,
       turn: {},
-      metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) },
+      metadata: { current: { member, featureFlags: new Set() }, health: () => ({}) },
     }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
@@ -496,4 +497,17 @@ test.each([
   update(regained)
   update({ syncSet: [a], parted: [c, b], mirrorsChangedAt: 6 })
   expect(leader.expectsMajority).toBe(isExpected)
+})
+
+test('a queue that loses its majority waits once for a demoted mirror that has never joined (MIRROR-8, LATE-5)', () => {
+  const { leader, nodes, time, update } = open({ ...QUORUM, mirrors: [b, c], syncSet: [a, b], parted: [c] })
+  nodes.demoted = [c]
+  time.advance(61_000)
+  nodes.down = [b]
+  update({ syncSet: [a], parted: [c, b], mirrorsChangedAt: 6 })
+  expect(leader.expectsMajority).toBe(true)
+
+  time.advance(60_000)
+  update({})
+  expect(leader.expectsMajority, 'a later change does not extend the time').toBe(false)
 })

@@ -90,6 +90,8 @@ export class MirrorLeader implements TimedLeader {
   #mirrorsChangedAt = 0
   /** Until then, publishes wait for restarted mirrors instead of being refused. */
   #rejoinUntilMs = 0
+  /** Whether enough replicas have been in sync since that time began. Only then may an excluded mirror restart it. */
+  #hasReachedMinimum = false
   /** Only the first message after an acknowledgement is offered to `PeerLateness`. */
   #offersSample = true
   /** Whether new mirrors are synchronised without an operator's command. */
@@ -239,8 +241,12 @@ export class MirrorLeader implements TimedLeader {
     for (const node of syncSet) this.#changes.end(node)
     for (const [node, progress] of this.#mirrors) progress.hasJoined ||= syncSet.includes(node)
 
-    if (isBelowMinimum(this.#queue.record)) this.#readmitLateMirrors()
-    else if (!mirrors.some((node) => this.#isRejoining(node))) this.#rejoinUntilMs = 0 // A later failure is not covered.
+    if (isBelowMinimum(this.#queue.record)) {
+      this.#readmitLateMirrors()
+    } else {
+      this.#hasReachedMinimum = true
+      if (!mirrors.some((node) => this.#isRejoining(node))) this.#rejoinUntilMs = 0 // A later failure is not covered.
+    }
     this.awaitsFormerLeader = this.#isAfterHandOver()
     if (this.#mirrors.size > 0) this.#mayGrow() // The fence's round runs while the first mirror is synchronised.
     this.#advance()
@@ -274,6 +280,7 @@ export class MirrorLeader implements TimedLeader {
 
   #expectRejoin(): void {
     this.#rejoinUntilMs = this.#host.clock.nowMs() + REJOIN_MS_MAX
+    this.#hasReachedMinimum = false
   }
 
   /** MIRROR-6. Whether the mirror may have left the sync set by a change of the leader, and is on its way back. */
@@ -292,7 +299,7 @@ export class MirrorLeader implements TimedLeader {
   #readmitLateMirrors(): void {
     for (const [node, progress] of this.#mirrors) {
       if (!this.#host.slowPeers.lateness.wasLate(node)) continue
-      if (this.#rejoinUntilMs === 0) this.#expectRejoin()
+      if (this.#hasReachedMinimum) this.#expectRejoin()
       this.#changes.grow(node, progress)
     }
   }
