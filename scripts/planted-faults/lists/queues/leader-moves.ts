@@ -17,12 +17,13 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
     'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
-    'refers-to-a-deferred-session': ['!progress.isInSync && this.#syncSet.isAwaited(node)', 'false', 'DEFERRED-3'],
+    'refers-to-a-deferred-session': ['REFERENCED_BYTES_MAX && progress.isInSync', 'REFERENCED_BYTES_MAX', 'DEFERRED-3'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'forgets-the-first-leader': ['node === formerLeader || (', '(', 'MIRROR-6'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'delivers-from-a-deferred-session': ['progress.isInSync || !this.#changes.isAwaited(node)', 'true', 'DEFERRED-3'],
     'refuses-while-a-former-leader-rejoins': ['?.hasJoined !== false', '?.hasJoined !== undefined', 'MIRROR-6'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/mirror-leader.ts`, MOVES_TEST, {

@@ -7,8 +7,9 @@
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
  * DEFERRED-2 The records are applied earlier if their memory is refused, if the replica can no longer be promoted, or if a
  * consumer needs one of their messages. They are dropped if their session has ended.
- * DEFERRED-3 A leader sends no reference to a mirror that confirms wait for, until that mirror has caught up. A delivery's
- * reference would have the records applied early, and a missed publish (REFERENCE-3) would end them halfway.
+ * DEFERRED-3 A leader sends no reference to a publish until the mirror has caught up, because a missed publish
+ * (REFERENCE-3) would end the records halfway. A mirror that confirms wait for gets no delivery's reference either, which
+ * would have the records applied early.
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
  */

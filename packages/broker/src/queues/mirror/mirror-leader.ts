@@ -213,7 +213,8 @@ export class MirrorLeader implements TimedLeader {
   /** Hot. Whether the node's replica will have the message by the time it reads what is written to its lane now. */
   isAt(node: NodeId, index: LogIndex): boolean {
     const progress = this.#mirrors.get(node)
-    return progress?.hasBeenSent(index) === true && !this.#sessions.mayBeDeferred(node, progress)
+    if (progress?.hasBeenSent(index) !== true) return false
+    return progress.isInSync || !this.#changes.isAwaited(node) // A reference would end a deferral (DEFERRED-3).
   }
 
   /** The other members of the sync set that have the message. `untold` if none has reported it but one may have it. */

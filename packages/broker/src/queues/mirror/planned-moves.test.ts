@@ -133,6 +133,23 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(counts.resolved).toBe(1)
   })
 
+  test('a mirror outside the sync set gets no reference that it could miss either (DEFERRED-3)', async () => {
+    const queue = await open({ publisherNode: c })
+    const { cluster, uid, record, publish, answers } = queue
+    const { mirrors } = cluster.node(a).broker.directory.localQueue(uid)
+    await publish('one')
+    queue.hold(a, c)
+    await cluster.commit({ kind: 'shrinkSyncSet', uid, epoch: 1, node: c })
+    mirrors.closed(c)
+    await publish('two')
+    mirrors.ensureSession(c)
+    await publish('three')
+
+    expect((await answers()).at(-1)).toBe('basic.ack 3')
+    expect(cluster.node(c).broker.directory.references.counts.missed).toBe(0)
+    expect(record().syncSet).toContain(c)
+  })
+
   test('in the first session of a new queue (DEFERRED-4)', async () => {
     const queue = await open({ beforeDeclaring: (cluster) => cluster.network.port(a).hold(c) })
     await queue.publish('one')

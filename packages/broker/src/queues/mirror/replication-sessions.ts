@@ -170,19 +170,15 @@ export class ReplicationSessions {
         continue
       }
 
+      // A mirror that is not in sync may resolve a reference only after the publish has been answered (DEFERRED-3).
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
-      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && !this.mayBeDeferred(node, progress))
+      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && progress.isInSync)
         writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.scheduleFlush()
       if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node
     }
     return congested
-  }
-
-  /** Hot. DEFERRED-3. Whether the mirror may not have applied the records of its session yet. */
-  mayBeDeferred(node: NodeId, progress: MirrorProgress): boolean {
-    return !progress.isInSync && this.#syncSet.isAwaited(node)
   }
 
   sendNote(note: Note, index: LogIndex): void {
