@@ -16,6 +16,9 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
     'promotes-a-new-mirror-with-a-gap': ['isInSync && recovered === undefined', 'false', 'DEFERRED-4'],
     'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
   }),
+  ...faultsIn('moves', `${QUEUES}/mirror/deferred-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'does-not-wait-for-the-metadata': [' && nowMs >= mayJoinUntilMs', '', 'DEFERRED-1'],
+  }),
   ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'refers-to-a-deferred-session': ['REFERENCED_BYTES_MAX && progress.isInSync', 'REFERENCED_BYTES_MAX', 'DEFERRED-3'],
   }),

@@ -13,7 +13,7 @@
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
  */
-import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import type { Clock, Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 
 import { hasCompleteCopy, type Metadata } from '@warren/model'
 import { type Account, BodyCopies, type Lease } from '@warren/resources'
@@ -22,6 +22,8 @@ import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
+/** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
+const JOIN_MS_MAX = 3000
 
 interface SessionStart {
   readonly replica: Replica
@@ -35,10 +37,13 @@ interface SessionStart {
 interface DeferredSession extends SessionStart {
   readonly records: { readonly kind: number; readonly body: Buffer; readonly aheadMs: number }[]
   readonly lease: Lease
+  /** Until then, the replica may be in the sync set although this node's metadata does not show it. */
+  readonly mayJoinUntilMs: number
 }
 
 interface DeferredSessionsOptions {
   readonly account: Account
+  readonly clock: Clock
   /** Applies a record of the replica's current session. The range has no header. */
   readonly applyRecord: (replica: Replica, kind: number, buffer: Buffer, start: number, end: number) => void
 }
@@ -58,11 +63,12 @@ export class DeferredSessions {
     return session?.leader === leader && session.epoch === epoch
   }
 
-  /** The queue must have no deferred session. */
-  begin(start: SessionStart): void {
+  /** The queue must have no deferred session. `isComplete` is the current result of `hasCompleteCopy`. */
+  begin(start: SessionStart, isComplete: boolean): void {
     const { uid, vhost } = start.replica
     const lease = this.#options.account.ofVhost(vhost).lease('replica')
-    this.#sessions.set(uid, { ...start, records: [], lease })
+    const mayJoinUntilMs = isComplete ? 0 : this.#options.clock.nowMs() + JOIN_MS_MAX
+    this.#sessions.set(uid, { ...start, records: [], lease, mayJoinUntilMs })
   }
 
   /** Copies a record for which `has` is true. */
@@ -110,10 +116,11 @@ export class DeferredSessions {
 
   /** Called periodically. `node` is this node. */
   review(metadata: Metadata, node: NodeId): void {
-    for (const [uid, { epoch }] of this.#sessions) {
+    const nowMs = this.#options.clock.nowMs()
+    for (const [uid, { epoch, mayJoinUntilMs }] of this.#sessions) {
       const record = metadata.queueByUid(uid)
       if (record?.epoch !== epoch) this.drop(uid)
-      else if (!hasCompleteCopy(record, node)) this.#apply(uid)
+      else if (!hasCompleteCopy(record, node) && nowMs >= mayJoinUntilMs) this.#apply(uid)
     }
   }
 }

@@ -90,7 +90,8 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(await queue.bodies()).toEqual(['one', 'two'])
   })
 
-  test('before the mirror knows that it has joined the sync set', async () => {
+  /** `c` is in the sync set again, but has applied only its removal. Its session is deferred, and contains `two`. */
+  async function openWithJoiningMirror() {
     const queue = await open()
     const { cluster, uid, record, hold } = queue
     hold(c, a)
@@ -100,11 +101,24 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(record().syncSet).toContain(c)
     await restartSession(queue)
     await queue.publish('two')
-    cluster.node(c).metadata.isLagging = false
+    return queue
+  }
+
+  test.each([0, 1000])('%i ms before the mirror knows that it has joined the sync set', async (lagMs) => {
+    const queue = await openWithJoiningMirror()
+    await queue.cluster.pass(lagMs)
+    queue.cluster.node(c).metadata.isLagging = false
     await queue.transfer(c)
 
     expect(await queue.answers()).toEqual(['basic.ack 2'])
     expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+
+  test('a mirror that does not learn that it has joined applies its session (DEFERRED-2)', async () => {
+    const { cluster, uid } = await openWithJoiningMirror()
+    await cluster.pass(4000)
+
+    expect(cluster.node(c).broker.directory.replicaSize(uid)).toBe(1)
   })
 
   test('while its node has a consumer (DEFERRED-3)', async () => {

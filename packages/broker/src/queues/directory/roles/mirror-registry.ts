@@ -147,6 +147,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.replicas = new ReplicaTable(this, options.account)
     this.#deferred = new DeferredSessions({
       account: options.account,
+      clock: options.clock,
       applyRecord: (...record) => this.#toReplica(...record),
     })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
@@ -504,10 +505,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
+    const isComplete = hasCompleteCopy(record, this.nodeId)
     // A synchronised replica may have joined the sync set in a command that this node has yet to apply.
-    const mayBePromoted = hasCompleteCopy(record, this.nodeId) || replica.wasSynchronised
+    const mayBePromoted = isComplete || replica.wasSynchronised
     const isDeferred = epoch === replica.epoch && mayBePromoted && replica.wouldGetGap(alive)
-    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs })
+    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs }, isComplete)
     const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)
