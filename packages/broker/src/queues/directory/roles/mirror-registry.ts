@@ -17,14 +17,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import {
-  awaitsRelease,
-  hasAppliedMirrors,
-  hasCompleteCopy,
-  type MetadataEvent,
-  type QueueRecord,
-  supportsCapability,
-} from '@warren/model'
+import { awaitsRelease, hasAppliedMirrors, hasCompleteCopy, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
@@ -45,6 +38,7 @@ import { PartedReplicas } from '../../mirror/parted-replicas.ts'
 import { PublishFence } from '../../mirror/publish-fence.ts'
 import type { Replica, ReplicaHost } from '../../mirror/replica.ts'
 import { ReplicaTable } from '../../mirror/replica-table.ts'
+import { readsInheritances } from '../../mirror/replication-sessions.ts'
 import { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
 import { proposeWith } from '../../mirror/sync-set-changes.ts'
 import { requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
@@ -162,7 +156,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      sharesInheritances: (node) => supportsCapability(options.metadata.current.member(node), 'sharedInheritances'),
+      sharesInheritances: (node) => readsInheritances(options.metadata, node),
       fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
