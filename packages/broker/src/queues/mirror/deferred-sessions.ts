@@ -5,8 +5,8 @@
  *
  * DEFERRED-1 Such a replica reports its messages at once, but applies the session's records only when the missing messages
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
- * DEFERRED-2 The records are applied earlier if their memory is refused, if the replica can no longer be promoted, or if a
- * consumer needs one of their messages. They are dropped if their session has ended.
+ * DEFERRED-2 The records are applied earlier if they reach a session's limit or their memory is refused, if the replica
+ * can no longer be promoted, or if a consumer needs one of their messages. They are dropped if their session has ended.
  * DEFERRED-3 A leader sends no reference to a publish until the mirror has caught up, because a missed publish
  * (REFERENCE-3) would end the records halfway. A mirror that confirms wait for gets no delivery's reference either, which
  * would have the records applied early.
@@ -22,6 +22,9 @@ import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
+/** A session is applied in one step. At either limit, that step takes some tens of milliseconds. */
+const SESSION_RECORDS_MAX = 16_384
+const SESSION_BYTES_MAX = 16 * 1024 * 1024
 /** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
 const JOIN_MS_MAX = 3000
 
@@ -79,7 +82,8 @@ export class DeferredSessions {
     const { records, lease } = session
     records.push({ kind, body: this.#copies.of(body), aheadMs })
     const refusal = lease.resize(lease.bytes + body.length + RECORD_BYTES)
-    if (kind === KIND_MIRROR_SLICE_END || refusal !== undefined) this.#apply(uid)
+    const isFull = refusal !== undefined || records.length >= SESSION_RECORDS_MAX || lease.bytes >= SESSION_BYTES_MAX
+    if (kind === KIND_MIRROR_SLICE_END || isFull) this.#apply(uid)
   }
 
   /** Hot. A delivery refers to this message of the replica. */
