@@ -5,14 +5,15 @@
  *
  * DEFERRED-1 Such a replica reports its messages at once, but applies the session's records only when the missing messages
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
- * DEFERRED-2 The records are applied earlier if their memory is refused, if the replica can no longer be promoted, or if a
- * consumer needs one of their messages. They are dropped if their session has ended.
- * DEFERRED-3 A leader sends no reference to a mirror that confirms wait for, until that mirror has caught up. A delivery's
- * reference would have the records applied early, and a missed publish (REFERENCE-3) would end them halfway.
+ * DEFERRED-2 The records are applied earlier if they reach a session's limit or their memory is refused, if the replica
+ * can no longer be promoted, or if a consumer needs one of their messages. They are dropped if their session has ended.
+ * DEFERRED-3 A leader sends no reference to a publish until the mirror has caught up, because a missed publish
+ * (REFERENCE-3) would end the records halfway. A mirror that confirms wait for gets no delivery's reference either, which
+ * would have the records applied early.
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
  */
-import type { Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
+import type { Clock, Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 
 import { hasCompleteCopy, type Metadata } from '@warren/model'
 import { type Account, BodyCopies, type Lease } from '@warren/resources'
@@ -21,6 +22,11 @@ import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
+/** A session is applied in one step. At either limit, that step takes some tens of milliseconds. */
+const SESSION_RECORDS_MAX = 16_384
+const SESSION_BYTES_MAX = 16 * 1024 * 1024
+/** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
+const JOIN_MS_MAX = 3000
 
 interface SessionStart {
   readonly replica: Replica
@@ -34,10 +40,13 @@ interface SessionStart {
 interface DeferredSession extends SessionStart {
   readonly records: { readonly kind: number; readonly body: Buffer; readonly aheadMs: number }[]
   readonly lease: Lease
+  /** Until then, the replica may be in the sync set although this node's metadata does not show it. */
+  readonly mayJoinUntilMs: number
 }
 
 interface DeferredSessionsOptions {
   readonly account: Account
+  readonly clock: Clock
   /** Applies a record of the replica's current session. The range has no header. */
   readonly applyRecord: (replica: Replica, kind: number, buffer: Buffer, start: number, end: number) => void
 }
@@ -57,11 +66,12 @@ export class DeferredSessions {
     return session?.leader === leader && session.epoch === epoch
   }
 
-  /** The queue must have no deferred session. */
-  begin(start: SessionStart): void {
+  /** The queue must have no deferred session. `isComplete` is the current result of `hasCompleteCopy`. */
+  begin(start: SessionStart, isComplete: boolean): void {
     const { uid, vhost } = start.replica
     const lease = this.#options.account.ofVhost(vhost).lease('replica')
-    this.#sessions.set(uid, { ...start, records: [], lease })
+    const mayJoinUntilMs = isComplete ? 0 : this.#options.clock.nowMs() + JOIN_MS_MAX
+    this.#sessions.set(uid, { ...start, records: [], lease, mayJoinUntilMs })
   }
 
   /** Copies a record for which `has` is true. */
@@ -72,7 +82,8 @@ export class DeferredSessions {
     const { records, lease } = session
     records.push({ kind, body: this.#copies.of(body), aheadMs })
     const refusal = lease.resize(lease.bytes + body.length + RECORD_BYTES)
-    if (kind === KIND_MIRROR_SLICE_END || refusal !== undefined) this.#apply(uid)
+    const isFull = refusal !== undefined || records.length >= SESSION_RECORDS_MAX || lease.bytes >= SESSION_BYTES_MAX
+    if (kind === KIND_MIRROR_SLICE_END || isFull) this.#apply(uid)
   }
 
   /** Hot. A delivery refers to this message of the replica. */
@@ -109,10 +120,11 @@ export class DeferredSessions {
 
   /** Called periodically. `node` is this node. */
   review(metadata: Metadata, node: NodeId): void {
-    for (const [uid, { epoch }] of this.#sessions) {
+    const nowMs = this.#options.clock.nowMs()
+    for (const [uid, { epoch, mayJoinUntilMs }] of this.#sessions) {
       const record = metadata.queueByUid(uid)
       if (record?.epoch !== epoch) this.drop(uid)
-      else if (!hasCompleteCopy(record, node)) this.#apply(uid)
+      else if (!hasCompleteCopy(record, node) && nowMs >= mayJoinUntilMs) this.#apply(uid)
     }
   }
 }

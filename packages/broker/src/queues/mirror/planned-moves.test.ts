@@ -1,9 +1,10 @@
 /** Planned moves of a leader only delay publishes, whatever the mirrors are doing. Over whole brokers in memory. */
 import type { NodeId } from '@warren/kernel'
 import { flagFor } from '@warren/model'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf } from '../../../../amqp/test-support/test-client.ts'
+import { NOTES } from '../records/notes/note-kinds.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[]
 const QUORUM = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } }]
@@ -69,6 +70,32 @@ test('two moves at once need no feature flag between nodes of this release (FORW
   expect(await bodies()).toEqual(['one'])
 })
 
+test.each([
+  ['is running', () => {}, true],
+  ['has been declared down', ({ shared }) => shared.commit({ kind: 'nodeDown', node: c, incarnation: 1 }), false],
+  [
+    'has restarted without announcing its version',
+    (cluster) =>
+      vi.spyOn(cluster.node(b).metadata, 'reachable').mockImplementation((id, as = 2) => id !== c || as === 2),
+    false,
+  ],
+])('whether a mirror receives the changes of the leader if its node %s (FORWARD-1)', async (_, change, isShared) => {
+  const { cluster, uid, publish, transfer } = await open()
+  await publish('one')
+  await transfer(b)
+  cluster.node(c).metadata.isLagging = true
+  change(cluster)
+  await cluster.quiet()
+  const opened = vi.spyOn(cluster.node(c).broker.directory.replica(uid), 'open')
+  cluster.node(b).broker.directory.localQueue(uid).mirrors.restartSession(c)
+  await cluster.quiet()
+  cluster.node(c).metadata.isLagging = false
+  await cluster.quiet()
+
+  const [, , { notes }] = opened.mock.lastCall
+  expect(notes.some(([key]) => key === NOTES.inherited)).toBe(isShared)
+})
+
 describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
   /** The session ends without its lane, as after a missed reference. `c` misses `one`, and starts to catch up. */
   async function restartSession({ cluster, uid, publish, hold }: Awaited<ReturnType<typeof open>>): Promise<void> {
@@ -90,7 +117,8 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(await queue.bodies()).toEqual(['one', 'two'])
   })
 
-  test('before the mirror knows that it has joined the sync set', async () => {
+  /** `c` is in the sync set again, but has applied only its removal. Its session is deferred, and contains `two`. */
+  async function openWithJoiningMirror() {
     const queue = await open()
     const { cluster, uid, record, hold } = queue
     hold(c, a)
@@ -100,11 +128,24 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
     expect(record().syncSet).toContain(c)
     await restartSession(queue)
     await queue.publish('two')
-    cluster.node(c).metadata.isLagging = false
+    return queue
+  }
+
+  test.each([0, 1000])('%i ms before the mirror knows that it has joined the sync set', async (lagMs) => {
+    const queue = await openWithJoiningMirror()
+    await queue.cluster.pass(lagMs)
+    queue.cluster.node(c).metadata.isLagging = false
     await queue.transfer(c)
 
     expect(await queue.answers()).toEqual(['basic.ack 2'])
     expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+
+  test('a mirror that does not learn that it has joined applies its session (DEFERRED-2)', async () => {
+    const { cluster, uid } = await openWithJoiningMirror()
+    await cluster.pass(4000)
+
+    expect(cluster.node(c).broker.directory.replicaSize(uid)).toBe(1)
   })
 
   test('while its node has a consumer (DEFERRED-3)', async () => {
@@ -131,6 +172,23 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
 
     expect(await answers()).toEqual(['basic.ack 1', 'basic.ack 2'])
     expect(counts.resolved).toBe(1)
+  })
+
+  test('a mirror outside the sync set gets no reference that it could miss either (DEFERRED-3)', async () => {
+    const queue = await open({ publisherNode: c })
+    const { cluster, uid, record, publish, answers } = queue
+    const { mirrors } = cluster.node(a).broker.directory.localQueue(uid)
+    await publish('one')
+    queue.hold(a, c)
+    await cluster.commit({ kind: 'shrinkSyncSet', uid, epoch: 1, node: c })
+    mirrors.closed(c)
+    await publish('two')
+    mirrors.ensureSession(c)
+    await publish('three')
+
+    expect((await answers()).at(-1)).toBe('basic.ack 3')
+    expect(cluster.node(c).broker.directory.references.counts.missed).toBe(0)
+    expect(record().syncSet).toContain(c)
   })
 
   test('in the first session of a new queue (DEFERRED-4)', async () => {

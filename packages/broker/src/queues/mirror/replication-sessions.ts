@@ -6,7 +6,9 @@
  * records are in mirror-codec.ts.
  */
 
+import type { MetadataAccess } from '@warren/cluster'
 import { assert, type LogIndex, type NodeId, present } from '@warren/kernel'
+import { supportsCapability } from '@warren/model'
 import { type MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import { sureNote } from '../deduplication/remembered-ids.ts'
 import { NOTES, type Note } from '../records/notes/note-kinds.ts'
@@ -28,6 +30,16 @@ import { REFERENCED_BYTES_MAX } from './message-references.ts'
 import { fillSlice, PacedFill } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
 import type { SyncSetChanges } from './sync-set-changes.ts'
+
+/**
+ * Whether the node's current process can read the note `inherited`. A member's flags describe only the incarnation that
+ * has announced them: the next one may have been downgraded, and would store the note.
+ */
+export function readsInheritances(metadata: Pick<MetadataAccess, 'current' | 'reachable'>, node: NodeId): boolean {
+  const member = metadata.current.member(node)
+  const isAnnounced = member?.running === true && metadata.reachable(node, member.incarnation)
+  return isAnnounced && supportsCapability(member, 'sharedInheritances')
+}
 
 export class ReplicationSessions {
   /** Numbers are unique for this leader, however often its queue falls asleep (MIRROR-4). */
@@ -170,19 +182,15 @@ export class ReplicationSessions {
         continue
       }
 
+      // A mirror that is not in sync may resolve a reference only after the publish has been answered (DEFERRED-3).
       if (producer === undefined) writeMirrorMessage(lane.writer, this.#queue, index, 0, source, start, end)
-      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && !this.mayBeDeferred(node, progress))
+      else if (producer.node === node && end - start <= REFERENCED_BYTES_MAX && progress.isInSync)
         writeMessageReference(lane.writer, this.#queue, index, source, start, end, producer.number, sequence)
       else writeNumberedMessage(lane.writer, this.#queue, index, 0, source, start, end, producer.number, sequence)
       lane.scheduleFlush()
       if (isBackedUp(lane) && this.#syncSet.isAwaited(node)) congested = node
     }
     return congested
-  }
-
-  /** Hot. DEFERRED-3. Whether the mirror may not have applied the records of its session yet. */
-  mayBeDeferred(node: NodeId, progress: MirrorProgress): boolean {
-    return !progress.isInSync && this.#syncSet.isAwaited(node)
   }
 
   sendNote(note: Note, index: LogIndex): void {

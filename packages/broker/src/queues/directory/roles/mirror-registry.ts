@@ -17,14 +17,7 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import {
-  awaitsRelease,
-  hasAppliedMirrors,
-  hasCompleteCopy,
-  type MetadataEvent,
-  type QueueRecord,
-  supportsCapability,
-} from '@warren/model'
+import { awaitsRelease, hasAppliedMirrors, hasCompleteCopy, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
 import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
@@ -45,6 +38,7 @@ import { PartedReplicas } from '../../mirror/parted-replicas.ts'
 import { PublishFence } from '../../mirror/publish-fence.ts'
 import type { Replica, ReplicaHost } from '../../mirror/replica.ts'
 import { ReplicaTable } from '../../mirror/replica-table.ts'
+import { readsInheritances } from '../../mirror/replication-sessions.ts'
 import { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
 import { proposeWith } from '../../mirror/sync-set-changes.ts'
 import { requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
@@ -147,6 +141,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.replicas = new ReplicaTable(this, options.account)
     this.#deferred = new DeferredSessions({
       account: options.account,
+      clock: options.clock,
       applyRecord: (...record) => this.#toReplica(...record),
     })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
@@ -161,7 +156,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      sharesInheritances: (node) => supportsCapability(options.metadata.current.member(node), 'sharedInheritances'),
+      sharesInheritances: (node) => readsInheritances(options.metadata, node),
       fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,
@@ -504,10 +499,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     const opened = readMirrorOpen(buffer, body + 8, end)
     const { alive, session } = opened
     replica.checkReuse(record, epoch)
+    const isComplete = hasCompleteCopy(record, this.nodeId)
     // A synchronised replica may have joined the sync set in a command that this node has yet to apply.
-    const mayBePromoted = hasCompleteCopy(record, this.nodeId) || replica.wasSynchronised
+    const mayBePromoted = isComplete || replica.wasSynchronised
     const isDeferred = epoch === replica.epoch && mayBePromoted && replica.wouldGetGap(alive)
-    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs })
+    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs }, isComplete)
     const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)
