@@ -220,7 +220,7 @@ export const LONG: readonly string[] = [
   'packages/server/src/links/shovel-progress.test.ts',
   'packages/server/src/links/shovel-stream.test.ts',
   'packages/server/src/listeners/held-input.test.ts',
-  'packages/server/src/listeners/proxy-header.test.ts',
+  'packages/server/src/listeners/sockets/proxy-header.test.ts',
   'packages/server/src/listeners/tls/sliced-encryption.test.ts',
   'packages/server/src/node/load-definitions.test.ts',
   'packages/server/src/node/node-runtime.test.ts',

@@ -12,7 +12,7 @@ import type { Protocol } from '@warren/session'
 import { stompProtocol } from '@warren/stomp'
 import { streamProtocol } from '@warren/stream-protocol'
 import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
-import type { ListenerTls } from '../listeners/tls-acceptor.ts'
+import type { ListenerTls } from '../listeners/sockets/tls-acceptor.ts'
 import { amqp10FrameLength, mqttPacketLength, stompFrameLength } from '../listeners/web-socket/frame-lengths.ts'
 import type { WebSocketOptions } from '../listeners/web-socket/web-socket-acceptor.ts'
 
