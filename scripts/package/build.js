@@ -71,6 +71,7 @@ async function build({ rolldown }) {
     input: {
       ...Object.fromEntries(sources),
       index: join(root, 'packages/server/src/index.ts'),
+      'io-worker': join(root, 'packages/server/src/listeners/threads/io-worker.ts'),
       'log-worker': join(root, 'packages/platform/src/logging/log-worker.ts'),
     },
     platform: 'node',

@@ -48,6 +48,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
   }
   if (config.memoryAbsolute !== undefined) described['vm_memory_high_watermark.absolute'] = config.memoryAbsolute
   if (config.nodesPerMachine > 1) described['nodes_per_machine'] = config.nodesPerMachine
+  if (config.ioThreads !== undefined) described['io_threads'] = config.ioThreads
   if (config.connectionsMax !== undefined) described['connection_max'] = config.connectionsMax
   if (config.channelsPerNodeMax !== undefined) described['channel_max_per_node'] = config.channelsPerNodeMax
   if (config.quorumGroupSize !== undefined) described['quorum_queue.initial_cluster_size'] = config.quorumGroupSize

@@ -10,11 +10,11 @@ const KINDS_MAX = 1_000
 type Kind = { loggedAtMs: number; suppressed: number }
 
 export class RepeatedLines {
-  readonly #log: Log
+  readonly #log: Pick<Log, 'warn'>
   readonly #nowMs: () => number
   readonly #kinds = new Map<string, Kind>()
 
-  constructor(log: Log, nowMs: () => number = () => performance.now()) {
+  constructor(log: Pick<Log, 'warn'>, nowMs: () => number = () => performance.now()) {
     this.#log = log
     this.#nowMs = nowMs
   }

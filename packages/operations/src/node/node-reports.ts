@@ -186,6 +186,8 @@ export type NodeSnapshot = {
   readonly loopDelayMsBySecond: readonly number[]
   /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
   readonly loopDelayCpuMsBySecond: readonly number[]
+  /** The main thread, then the I/O threads. Absent from Warren 0.7, and while the application is stopped. */
+  readonly threads?: readonly ThreadLoad[]
   /** The last stall of a second or more of CPU time, if it was within five minutes. */
   readonly lastStall?: StallReport
   /** The second processes of members that this node has refused within an hour. */
@@ -306,4 +308,15 @@ export interface ChannelSums {
   readonly acksUncommitted: number
   readonly prefetchCount: number
   readonly globalPrefetchCount: number
+}
+
+export interface ThreadLoad {
+  /** `main`, or `io-1` and so on. */
+  readonly name: string
+  /** The part of the last five to ten seconds in which the thread had work, from 0 to 1. */
+  readonly load: number
+  /** The same for the last minute. Absent in the application's first minute. */
+  readonly minuteLoad?: number
+  /** The sockets of an I/O thread. */
+  readonly connections?: number
 }

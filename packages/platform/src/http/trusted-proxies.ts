@@ -16,11 +16,14 @@ const PAIR = /[\s;]*([^\s;="]+)=(?:"((?:[^"\\]|\\.)*)"|([^;"]*))/gy
 const WITH_PORT = /^(?:\[([^\]]+)\](?::[\w.-]+)?|([\d.]+):[\w.-]+)$/
 
 export class TrustedProxies {
+  /** The constructor's argument as plain data, for another thread. */
+  readonly settings: Pick<Config, 'trustedProxies' | 'trustedProxyHeader'>
   /** Undefined if no proxy is trusted. */
   readonly #subnets: BlockList | undefined
   readonly #header: Config['trustedProxyHeader']
 
   constructor({ trustedProxies, trustedProxyHeader }: Pick<Config, 'trustedProxies' | 'trustedProxyHeader'>) {
+    this.settings = { trustedProxies, trustedProxyHeader }
     this.#header = trustedProxyHeader
     this.#subnets = trustedProxies && new BlockList()
     for (const { address, prefixBits } of trustedProxies?.values() ?? [])

@@ -1,8 +1,8 @@
 /** Holds the certificates of a TLS listener for clients, and reloads them when their files change. */
-import { createSecureContext, type DetailedPeerCertificate, type SecureContext } from 'node:tls'
 import type { TlsConfig } from '@warren/config'
 import type { Log } from '@warren/kernel'
 import { type ChainExpiry, firstExpiry } from '@warren/rpc'
+import { type CertificateSnapshot, HostContexts, type ListenerCertificates } from './certificate-copy.ts'
 import { CertificateWatch } from './certificate-watch.ts'
 import { ClientAuthorities } from './client-authorities.ts'
 import { filesOf } from './revocation-lists.ts'
@@ -16,7 +16,7 @@ interface ReloaderOptions {
   readonly pollMs?: number
 }
 
-export class CertificateReloader {
+export class CertificateReloader implements ListenerCertificates {
   readonly config: TlsConfig
   readonly hosts: HostCertificates
   readonly #watch: CertificateWatch<ServerCertificate>
@@ -48,9 +48,8 @@ export class CertificateReloader {
     return firstExpiry(this.current, ...this.hosts.expiries, ...this.#clientAuthorities.expiries)
   }
 
-  /** `client` has been verified. */
-  noteClientChain(client: DetailedPeerCertificate): void {
-    this.#clientAuthorities.note(client)
+  noteClientChain(fingerprints: ReadonlySet<string>): void {
+    this.#clientAuthorities.note(fingerprints)
   }
 
   get current(): ServerCertificate {
@@ -60,6 +59,20 @@ export class CertificateReloader {
   /** Calls `use` with each renewed certificate. Returns a function that unsubscribes. */
   onRenewed(use: (certificate: ServerCertificate) => void): () => void {
     return this.#watch.onRenewed(use)
+  }
+
+  /** Like `onRenewed`, but also for the certificates of server names. */
+  onAnyRenewed(use: () => void): () => void {
+    const unsubscribes = [this, ...this.hosts.reloaders].map((reloader) => reloader.onRenewed(use))
+    return () => {
+      for (const unsubscribe of unsubscribes) unsubscribe()
+    }
+  }
+
+  snapshot(): CertificateSnapshot {
+    const { asksCertificate, needsCertificate, depth } = this.config
+    const config = { asksCertificate, needsCertificate, depth }
+    return { config, options: this.current.options, hosts: this.hosts.options }
   }
 
   /** Reloads the files if they have changed. */
@@ -73,43 +86,33 @@ export class CertificateReloader {
   }
 }
 
-/** Certificates selected by server name (SNI). A client that names no configured host gets the listener's default. */
+/** Loads and renews the certificates of the configured server names. */
 class HostCertificates {
-  readonly #reloaders = new Map<string, CertificateReloader>()
-  readonly #contexts = new Map<string, SecureContext>()
+  readonly reloaders: CertificateReloader[] = []
+  readonly #contexts = new HostContexts()
+  readonly options = this.#contexts.options
+  readonly choose = this.#contexts.choose
 
   /** Throws an error with one line per problem in the files. */
   constructor({ config, purpose, ...rest }: ReloaderOptions) {
     for (const [host, files] of config.hosts ?? []) {
       const own = { ...config, ...files, hosts: undefined, inlineCertificates: undefined, inlineKey: undefined }
       const reloader = new CertificateReloader({ config: own, purpose: `${purpose}, for ${host}`, ...rest })
-      this.#reloaders.set(host, reloader)
-      reloader.onRenewed(() => void this.#contexts.delete(host))
+      this.reloaders.push(reloader)
+      this.#contexts.set(host, reloader.current.options)
+      reloader.onRenewed(({ options }) => this.#contexts.set(host, options))
     }
   }
 
   get size(): number {
-    return this.#reloaders.size
+    return this.reloaders.length
   }
 
   get expiries(): readonly ChainExpiry[] {
-    return Array.from(this.#reloaders.values(), ({ expiry }) => expiry)
-  }
-
-  /** As `SNICallback` of a server. */
-  readonly choose = (host: string, done: (error: Error | null, context?: SecureContext) => void): void => {
-    const name = host.toLowerCase()
-    const reloader = this.#reloaders.get(name)
-    if (reloader === undefined) {
-      done(null)
-      return
-    }
-    const context = this.#contexts.get(name) ?? createSecureContext(reloader.current.options)
-    this.#contexts.set(name, context)
-    done(null, context)
+    return this.reloaders.map(({ expiry }) => expiry)
   }
 
   close(): void {
-    for (const reloader of this.#reloaders.values()) reloader.close()
+    for (const reloader of this.reloaders) reloader.close()
   }
 }

@@ -3,9 +3,7 @@
  * whereas a bundle may also hold CAs that no client uses.
  */
 import type { X509Certificate } from 'node:crypto'
-import type { DetailedPeerCertificate } from 'node:tls'
 import { type ChainExpiry, expiryOf, latestFirst } from '@warren/rpc'
-import { peerChain } from './trust.ts'
 
 export class ClientAuthorities {
   /** The identity of each trusted CA, by the fingerprints of its certificates. */
@@ -26,9 +24,9 @@ export class ClientAuthorities {
     this.#used = this.#used.intersection(this.#expiries)
   }
 
-  /** `client` has been verified. */
-  note(client: DetailedPeerCertificate): void {
-    for (const fingerprint of peerChain(client)) {
+  /** `chain` has the fingerprints of a client that has been verified. */
+  note(chain: ReadonlySet<string>): void {
+    for (const fingerprint of chain) {
       const identity = this.#identities.get(fingerprint)
       if (identity !== undefined) this.#used.add(identity)
     }

@@ -1,8 +1,8 @@
 /** Decides whether a listener refuses a client's certificate, and explains why. */
 import type { X509Certificate } from 'node:crypto'
 import type { TLSSocket } from 'node:tls'
-import type { TlsConfig } from '@warren/config'
-import { nameLine } from '@warren/rpc'
+import { nameLine } from '@warren/rpc/tls-texts'
+import type { ClientRules } from './certificate-copy.ts'
 import type { Alert } from './refusal-alert.ts'
 import { intermediateCount } from './trust.ts'
 
@@ -42,7 +42,7 @@ const FAILURES: Readonly<Record<string, readonly [text: string, alert: Alert]>> 
 /** Returns undefined if the client is accepted. `error` is the result of OpenSSL's verification. Never throws. */
 export function clientRefusal(
   socket: TLSSocket,
-  config: TlsConfig,
+  config: ClientRules,
   error: VerifyError | undefined,
 ): ClientRefusal | undefined {
   try {

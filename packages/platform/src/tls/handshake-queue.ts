@@ -40,6 +40,8 @@ const OVERLOAD_WAIT_MS = 100
 /** Twice the largest TLS record. A client sends nothing after its hello, so no more is read while it waits. */
 const HELLO_BYTES_MAX = 32_768
 
+export type HandshakeScheduler = Pick<Scheduler, 'defer' | 'charge'>
+
 /** An element of a doubly linked list, because a client can leave from any place. */
 interface Waiting {
   readonly socket: Socket
@@ -57,7 +59,7 @@ interface Waiting {
  * arrival, each handshake of an overloaded listener would begin just before its client gives up.
  */
 export class HandshakeQueue {
-  readonly #scheduler: Scheduler
+  readonly #scheduler: HandshakeScheduler
   readonly #work = new WorkSource('broker', 'TLS handshakes')
   readonly #begin: (socket: Socket) => void
   readonly #clock: Pick<Clock, 'nowMs'>
@@ -65,7 +67,11 @@ export class HandshakeQueue {
   #newest: Waiting | undefined = undefined
   #isScheduled = false
 
-  constructor(scheduler: Scheduler, begin: (socket: Socket) => void, clock: Pick<Clock, 'nowMs'> = NODE_CLOCK) {
+  constructor(
+    scheduler: HandshakeScheduler,
+    begin: (socket: Socket) => void,
+    clock: Pick<Clock, 'nowMs'> = NODE_CLOCK,
+  ) {
     this.#scheduler = scheduler
     this.#begin = begin
     this.#clock = clock

@@ -4,15 +4,15 @@
  */
 import type { Socket } from 'node:net'
 import type { TLSSocket, TlsOptions, Server as TlsServer } from 'node:tls'
-import type { TlsConfig } from '@warren/config'
 import type { Cause, Log } from '@warren/kernel'
 import { RepeatedLines } from '../repeated-lines.ts'
-import type { CertificateReloader } from './certificate-reloader.ts'
+import type { ClientRules, ListenerCertificates } from './certificate-copy.ts'
 import { clientRefusal, type VerifyError } from './client-refusal.ts'
 import { sendAlert, trafficSecretOf } from './refusal-alert.ts'
+import { peerChain } from './trust.ts'
 
 /** For the constructor of the server that `guardTls` is given. */
-export function guardedOptions({ current, config, hosts }: CertificateReloader, handshakeMs: number): TlsOptions {
+export function guardedOptions({ current, config, hosts }: ListenerCertificates, handshakeMs: number): TlsOptions {
   const { asksCertificate, needsCertificate } = config
   // With `rejectUnauthorized`, a client without a certificate gets the specific TLS alert for that.
   const asked = { requestCert: asksCertificate, rejectUnauthorized: needsCertificate }
@@ -29,13 +29,13 @@ interface Accepted {
 }
 
 /**
- * `secureConnection` listeners that are added later see the sockets of refused clients as destroyed. Returns a function
- * that stops it.
+ * `secureConnection` listeners that are added later see the sockets of refused clients as destroyed. `onFailure`
+ * replaces the log line. Returns a function that stops it.
  */
 export function guardTls(
   server: TlsServer,
-  reloader: CertificateReloader,
-  log: Log,
+  reloader: ListenerCertificates,
+  log: Pick<Log, 'debug' | 'warn'>,
   factsOf: (accepted: Socket) => Accepted = factsOfSocket,
   onFailure?: (peer: string, reason: string, cause: Cause) => void,
 ): () => void {
@@ -43,8 +43,8 @@ export function guardTls(
   const facts = new WeakMap<object, Accepted>()
   const addressOf = (socket: TLSSocket): string => facts.get(acceptedSocket(socket) ?? socket)?.address ?? 'unknown'
   const failed = (socket: TLSSocket, reason: string, cause: Cause): void => {
-    lines.warn('TLS handshake failed', addressOf(socket), reason)
-    onFailure?.(addressOf(socket), reason, cause)
+    if (onFailure === undefined) lines.warn('TLS handshake failed', addressOf(socket), reason)
+    else onFailure(addressOf(socket), reason, cause)
     socket.destroy()
   }
   server.prependListener('connection', (accepted: Socket) => {
@@ -60,7 +60,7 @@ export function guardTls(
       ? undefined
       : (result ?? clientRefusal(socket, config, authorizationErrorOf(socket))?.reason)
     if (reason !== undefined) failed(socket, reason, 'authenticationFailed')
-    else if (socket.authorized) reloader.noteClientChain(socket.getPeerCertificate(true))
+    else if (socket.authorized) reloader.noteClientChain(peerChain(socket.getPeerCertificate(true)))
   })
   server.on('tlsClientError', (error, socket) => {
     const refusal = checked?.get(socket)
@@ -126,7 +126,7 @@ function causeOfBrokenHandshake({ code = '' }: NodeJS.ErrnoException): Cause {
  * Checks each client's certificate just before Node does, because Node destroys the socket of a refused client without
  * an alert. Returns the results by socket: the reason of a refusal, or null for an accepted client.
  */
-function checkClients(server: TlsServer, config: TlsConfig): WeakMap<TLSSocket, string | null> {
+function checkClients(server: TlsServer, config: ClientRules): WeakMap<TLSSocket, string | null> {
   const results = new WeakMap<TLSSocket, string | null>()
   const handshakes = new WeakMap<TLSSocket, { secret?: Buffer | undefined }>()
   const check = (socket: TLSSocket): void => {

@@ -3,6 +3,7 @@
  * ports, the client listeners and the shovels. The runtime (process, lanes, control service) outlives it.
  */
 
+import { availableParallelism } from 'node:os'
 import type { openBackends } from '@warren/auth-backends'
 import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import { SettingsComparison } from '@warren/cluster'
@@ -29,7 +30,6 @@ import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { ExchangeLog } from '../auditing/exchange-log.ts'
-import type { Fence } from '../lifecycle/fence.ts'
 import type { RaftSource } from '../lifecycle/raft-source.ts'
 import {
   type ApplicationCore,
@@ -41,8 +41,11 @@ import {
 } from '../lifecycle/start-order.ts'
 import { type NodeShovels, startShovels } from '../links/node-shovels.ts'
 import { ClientListeners } from '../listeners/client-listeners.ts'
+import type { ListenerDependencies } from '../listeners/listener-spec.ts'
 import { HostNames } from '../listeners/options/host-names.ts'
 import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
+import { CAN_TRANSFER_SOCKETS } from '../listeners/sockets/socket-internals.ts'
+import { IoThreads } from '../listeners/threads/io-threads.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
 import { DefinitionMemory, definitionMemoryFilter } from '../settings/definition-memory.ts'
@@ -50,14 +53,17 @@ import type { EnabledPlugins } from '../settings/enabled-plugins.ts'
 import { quorumGroupSizeFilter } from '../settings/quorum-group-size.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { foundConfiguredCluster } from './first-boot.ts'
+import { ioThreadCount } from './io-thread-count.ts'
 import { type ClientCertificates, ListenerTable } from './listener-table.ts'
 import {
   diskFreeLimitBytes,
+  memoryLimitBytes,
   otherNodes,
   type ResourceLimits,
   ResourceMonitor,
   type Stores,
 } from './resource-monitor.ts'
+import { LOAD_SAMPLE_MS, ThreadLoads } from './thread-loads.ts'
 
 /** For the metadata changes while the disk is full. Each snapshot writes these bytes too. */
 const RAFT_SPARE_BYTES = 3 * 1024 * 1024
@@ -98,6 +104,7 @@ export interface Application extends ApplicationCore {
   readonly shovels: NodeShovels
   readonly spans: SpanOutlet
   readonly clientListeners: ClientListeners
+  readonly threadLoads: ThreadLoads
   /** Opens the client listeners and runs the shovels. Rejects with a text for the operator if a port is in use. */
   serve(): Promise<void>
 }
@@ -108,18 +115,23 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
   const external = (config.backends ?? config.apiBackends) && (await import('@warren/auth-backends'))
   let progressWritten: (() => Promise<void>) | undefined
   let definitions: DefinitionMemory | undefined
+  let ioThreads: IoThreads | undefined
   return startInOrder(
     coreOptions(options, () => definitions),
     {
       openServices: (parts, onStop) => {
         // This runs after the broker has stopped, because a stopped shovel reports again after its last confirms.
         onStop('shovel positions', () => progressWritten?.())
+        // So does this, because the threads send the broker's last output.
+        onStop('I/O threads', () => ioThreads?.stop())
         const services = openServices(options, parts, onStop, external?.openBackends)
         definitions = chargeDefinitions(services, parts.metadata, onStop)
         definitions.isStarting = true
+        ioThreads = createIoThreads(options, services.broker)
         return services
       },
-      createListeners: ({ broker }, fence, onStop) => createListeners(options, broker, fence, onStop),
+      createListeners: ({ broker }, fence, onStop) =>
+        createListeners(options, { broker, fence, threads: ioThreads }, onStop),
       complete: (core, { resources, spans }, clientListeners, onStop) => {
         const { metadata, broker } = core
         const shovels = startShovels({ metadata, broker, self: self.id, disk: options.disk, config, log })
@@ -134,13 +146,14 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
           log.scope('cluster'),
         )
         onStop('settings comparison', settingsComparison.stop)
+        const threadLoads = measureThreads(ioThreads, onStop)
         const serve = async (): Promise<void> => {
           if (!metadata.isStandby) await exchangeLog.start()
           present(definitions).isStarting = false
           await clientListeners.open('starting')
           if (!metadata.isStandby) shovels.release()
         }
-        return { ...core, clientListeners, resources, settingsComparison, shovels, spans, serve }
+        return { ...core, clientListeners, threadLoads, resources, settingsComparison, shovels, spans, serve }
       },
     },
   )
@@ -292,13 +305,51 @@ function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSour
   }
 }
 
+function mainBusyMs(): number {
+  return performance.eventLoopUtilization().active
+}
+
+function measureThreads(threads: IoThreads | undefined, onStop: OnStop): ThreadLoads {
+  const loads = new ThreadLoads({ nowMs: NODE_CLOCK.nowMs, mainBusyMs, ioThreads: () => threads?.facts() ?? [] })
+  const timer = everySharedTick(LOAD_SAMPLE_MS, () => loads.sample())
+  onStop('thread loads', () => timer.cancel())
+  return loads
+}
+
+function createIoThreads({ config, limits, log }: ApplicationOptions, broker: Broker): IoThreads | undefined {
+  const count = ioThreadCount(config, {
+    cores: availableParallelism(),
+    cpuQuotaMs: NODE_CLOCK.cpuQuotaMs?.() ?? Number.POSITIVE_INFINITY,
+    watermarkBytes: memoryLimitBytes(limits),
+    canTransferSockets: CAN_TRANSFER_SOCKETS,
+  })
+  if (count < (config.ioThreads ?? 0)) log.warn('io_threads ignored: Node.js cannot transfer sockets on this system')
+  if (count === 0) return undefined
+  return new IoThreads({
+    count,
+    movesAll: process.env['WARREN_TEST_MOVE_SOCKETS'] === '1',
+    account: broker.memory.open(),
+    log: log.scope('connection'),
+    mainBusyMs,
+    hasClients: () => broker.connectionCount > 0,
+    // The failure of a thread is a bug, so it ends the process like any uncaught error.
+    onFailure: (error) => {
+      throw error
+    },
+  })
+}
+
 /** Creates the client listeners, closed, and keeps them in line with the enabled plugins. */
-function createListeners(options: ApplicationOptions, broker: Broker, fence: Fence, onStop: OnStop): ClientListeners {
+function createListeners(
+  options: ApplicationOptions,
+  parts: Pick<ListenerDependencies, 'broker' | 'fence' | 'threads'>,
+  onStop: OnStop,
+): ClientListeners {
+  const { broker } = parts
   const { config, log, plugins } = options
   const table = new ListenerTable(config, options.certificates)
   const listeners = new ClientListeners(table.rows(plugins.listeners), {
-    broker,
-    fence,
+    ...parts,
     log: log.scope('connection'),
     hostNames: config.resolvesHostNames ? new HostNames() : undefined,
     sharesPorts: config.nodesPerMachine > 1,

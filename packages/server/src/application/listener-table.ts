@@ -11,8 +11,7 @@ import { type CertificateReloader, TrustedProxies, UNIX_PREFIX } from '@warren/p
 import type { Protocol } from '@warren/session'
 import { stompProtocol } from '@warren/stomp'
 import { streamProtocol } from '@warren/stream-protocol'
-import type { ConnectionCount, ListenerSpec } from '../listeners/tcp-listener.ts'
-import type { ListenerTls } from '../listeners/sockets/tls-acceptor.ts'
+import type { ConnectionCount, ListenerSpec } from '../listeners/listener-spec.ts'
 import { amqp10FrameLength, mqttPacketLength, stompFrameLength } from '../listeners/web-socket/frame-lengths.ts'
 import type { WebSocketOptions } from '../listeners/web-socket/web-socket-acceptor.ts'
 
@@ -111,7 +110,7 @@ export class ListenerTable {
     return protocol
   }
 
-  #tls(options: TlsConfig | undefined): ListenerTls | undefined {
+  #tls(options: TlsConfig | undefined): ListenerSpec['tls'] {
     if (options === undefined) return undefined
     const { tlsHandshakeMs, certificateName, certificateClientId } = this.#config
     const keeper = present(this.#certificates.get(options), 'the certificates of all TLS listeners are loaded')

@@ -242,7 +242,8 @@ function embeddedConfig(
     'metrics-port': 'none',
     ...Object.fromEntries(protocols.map((protocol) => [`${protocol}-port`, 0])),
   }
-  const lines = Object.entries(settings).map(([key, value]) => `${key} = ${value}\n`)
+  // The host program decides how its cores are used.
+  const lines = Object.entries({ io_threads: 0, ...settings }).map(([key, value]) => `${key} = ${value}\n`)
   const loaded = loadConfig({
     argv: Object.entries(flags).flatMap(([flag, value]) => [`--${flag}`, String(value)]),
     environment: {},

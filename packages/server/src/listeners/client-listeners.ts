@@ -2,7 +2,8 @@
 
 import { createServer, type Server } from 'node:net'
 import { openUnixSocket, openWhenFree } from '@warren/platform'
-import { type ListenerDependencies, type ListenerSpec, listenOptions, TcpListener } from './tcp-listener.ts'
+import type { ListenerDependencies, ListenerSpec } from './listener-spec.ts'
+import { listenOptions, TcpListener } from './tcp-listener.ts'
 
 /** The reasons for which the node accepts no connections. */
 type Closure = 'starting' | 'paused' | 'switchover' | 'drained' | 'suspended' | 'standby' | 'stopped'

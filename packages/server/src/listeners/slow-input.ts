@@ -6,11 +6,14 @@ import type { SlowReader } from '@warren/session'
 
 /** Small reads share a block, so that the charged memory is all that they take. */
 const BLOCK_BYTES = 65_536
+const NO_BYTES = Buffer.alloc(0)
 
 /** A TCP or TLS socket. */
 export interface HalfOpenSocket {
   allowHalfOpen: boolean
   readonly readableEnded: boolean
+  /** For a WebSocket on an I/O thread, which keeps an incomplete message there. */
+  readonly pendingInputBytes?: number
   end(): unknown
 }
 
@@ -21,12 +24,17 @@ export class SlowInput {
   readonly #blocks: Buffer[] = []
   /** The used part of the last block. */
   #lastBytes = BLOCK_BYTES
+  /** The socket's `pendingInputBytes` that the protocol has already charged, and its last value. */
+  readonly #chargedPendingBytes: number
+  #pendingBytes: number
 
   /** Until `finish`, the client's end of the stream does not close the socket. */
   constructor(socket: HalfOpenSocket, reader: SlowReader, deliver: (chunk: Buffer, bytes: number) => void) {
     this.#socket = socket
     this.#reader = reader
     this.#deliver = deliver
+    this.#pendingBytes = socket.pendingInputBytes ?? 0
+    this.#chargedPendingBytes = this.#pendingBytes
     socket.allowHalfOpen = true
   }
 
@@ -46,7 +54,14 @@ export class SlowInput {
       this.#lastBytes += copied
       at += copied
     }
-    this.#reader.slowInputAdded(bytes, this.#blocks.length * BLOCK_BYTES)
+    const pendingBytes = this.#socket.pendingInputBytes ?? 0
+    const growthBytes = Math.max(0, pendingBytes - this.#pendingBytes)
+    this.#pendingBytes = pendingBytes
+    this.#reader.slowInputAdded(bytes + growthBytes, this.#blocks.length * BLOCK_BYTES + this.#newPendingBytes)
+  }
+
+  get #newPendingBytes(): number {
+    return Math.max(0, this.#pendingBytes - this.#chargedPendingBytes)
   }
 
   deliverNext(): void {
@@ -64,6 +79,11 @@ export class SlowInput {
 
   /** All input is delivered, so the client's end closes the socket again. */
   finish(): void {
+    if (this.#newPendingBytes > 0) {
+      // The protocol charges the incomplete message after any chunk.
+      this.#reader.slowInputRemoved(0)
+      this.#deliver(NO_BYTES, 0)
+    }
     this.#socket.allowHalfOpen = false
     if (this.#socket.readableEnded) this.#socket.end()
   }

@@ -2,7 +2,7 @@
 import { writeSync, writevSync } from 'node:fs'
 import type { Credentials } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
-import type { Cause } from '@warren/kernel'
+import { assert, type Cause } from '@warren/kernel'
 import type { CloseRecorder, SlowReader, Transport } from '@warren/session'
 import type { Fence } from '../lifecycle/fence.ts'
 import { type HalfOpenSocket, SlowInput } from './slow-input.ts'
@@ -15,14 +15,16 @@ const HELD_CLOSES_MAX = 128
 /** The blocks of `SlowInput` that equal one read from a socket. */
 const BLOCKS_PER_READ = 4
 
-/** What a transport needs of a TCP socket, a TLS socket or a WebSocket. */
-interface ClientSocket {
+/** What a transport needs of a TCP socket, a TLS socket or a WebSocket, on this thread or on an I/O thread. */
+export interface ClientSocket {
   readonly destroyed: boolean
   /** A WebSocket holds the parts of a frame until the last one, which therefore must not wait for them to be sent. */
   readonly isMidFrame?: boolean
   readonly pendingInputBytes?: number
   readonly hasIncompleteInput?: boolean
   write(buffer: Buffer, done: () => void): unknown
+  /** For a socket on an I/O thread. Returns the bytes that it has accepted. */
+  writeNow?(buffer: Buffer, bytes: number): number
   cork?(): void
   uncork?(): void
   pause(): unknown
@@ -54,7 +56,7 @@ export class SocketTransport implements Transport {
   tlsRecords: TlsRecords | undefined = undefined
   /** Set by `allowSlowReading`. */
   readSlowly: Transport['readSlowly'] = undefined
-  readonly #socket: ClientSocket
+  #socket: ClientSocket
   readonly #fence: Fence
   readonly #heldCloses: TransportDependencies['heldCloses']
   /** Paused by the broker. The fence pauses the socket independently. */
@@ -88,6 +90,19 @@ export class SocketTransport implements Transport {
 
   get isLoggedIn(): boolean {
     return this.#isLoggedIn
+  }
+
+  /** The transport is open, and neither holds back input nor waits for the socket's output. */
+  get isIdle(): boolean {
+    const holdsInput = this.#isPaused || this.#slowInput !== undefined || this.hasHeldInput
+    return !holdsInput && !this.#isClosedByNode && this.#gatheredBytes === 0 && this.#deferred === undefined
+  }
+
+  /** The connection has moved to another thread. Call `allowSlowReading` again. */
+  replaceSocket(socket: ClientSocket): void {
+    assert(this.isIdle, 'only an idle connection moves')
+    this.#socket = socket
+    this.descriptor = -1
   }
 
   get pendingInputBytes(): number {
@@ -142,7 +157,7 @@ export class SocketTransport implements Transport {
   }
 
   writeNow(buffer: Buffer, bytes: number): number {
-    if (!this.#mayWriteNow) return 0
+    if (!this.#mayWriteNow) return this.#mayWriteToThread ? (this.#socket.writeNow?.(buffer, bytes) ?? 0) : 0
     try {
       return this.#countDirect(writeSync(this.descriptor, buffer, 0, bytes))
     } catch {
@@ -151,7 +166,7 @@ export class SocketTransport implements Transport {
   }
 
   writeAllNow(parts: readonly Buffer[]): number {
-    if (!this.#mayWriteNow) return 0
+    if (!this.#mayWriteNow) return this.#mayWriteToThread ? this.#writeAllToThread(parts) : 0
     try {
       return this.#countDirect(writevSync(this.descriptor, parts))
     } catch {
@@ -162,6 +177,20 @@ export class SocketTransport implements Transport {
   /** A destroyed socket has closed its descriptor, whose number may belong to another file by now. */
   get #mayWriteNow(): boolean {
     return this.descriptor >= 0 && !this.#socket.destroyed && !this.#fence.isShut
+  }
+
+  get #mayWriteToThread(): boolean {
+    return this.#socket.writeNow !== undefined && !this.#isClosedByNode && !this.#fence.isShut
+  }
+
+  #writeAllToThread(parts: readonly Buffer[]): number {
+    let total = 0
+    for (const part of parts) {
+      const written = this.#socket.writeNow?.(part, part.length) ?? 0
+      total += written
+      if (written < part.length) break
+    }
+    return total
   }
 
   #countDirect(bytes: number): number {

@@ -80,6 +80,7 @@ export function nodeSnapshot(sources: SnapshotSources): NodeSnapshot {
     targetClusterSize: config.targetClusterSize,
     loopDelayMsBySecond: loopDelays.maxMsBySecond,
     loopDelayCpuMsBySecond: loopDelays.maxCpuMsBySecond,
+    ...(application && { threads: application.threadLoads.read() }),
     ...(loopDelays.lastStall === undefined ? {} : { lastStall: loopDelays.lastStall }),
     keptAside: salvageReports(config.dataDirectory, application?.salvager.facts()),
   }

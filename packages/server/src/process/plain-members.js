@@ -20,7 +20,7 @@ const MESSAGE_PATH = [
   'queue/src/',
   'resources/src/',
   'rpc/src/(?:lanes|streams)/',
-  'server/src/(?:lifecycle/fence|listeners/(?:socket-transport|tcp-listener))',
+  'server/src/(?:lifecycle/fence|listeners/(?:served-client|socket-transport|threads/(?:ring|socket-relay|thread-)))',
   'session/src/',
   'stomp/src/',
   'storage/src/',

@@ -4,7 +4,7 @@
  */
 import type { TransportFacts } from '@warren/broker'
 import { fail, ok, type Result } from '@warren/kernel'
-import { namedSuiteFacts, normalAddress, normalIpv6 } from '@warren/platform'
+import { namedSuiteFacts, normalAddress, normalIpv6 } from '@warren/platform/client-sockets'
 
 export interface Endpoints {
   readonly peerHost: string

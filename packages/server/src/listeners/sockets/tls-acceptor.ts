@@ -3,20 +3,21 @@ import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import type { TlsFacts } from '@warren/broker'
 import type { CertificateName } from '@warren/config'
-import type { Cause, Log, Scheduler } from '@warren/kernel'
-import type { CertificateReloader } from '@warren/platform'
-import { acceptedSocket, awaitHello, guardedOptions, guardTls, HandshakeQueue, tlsFacts } from '@warren/platform'
+import type { Cause, Log } from '@warren/kernel'
+import {
+  acceptedSocket,
+  awaitHello,
+  guardedOptions,
+  guardTls,
+  HandshakeQueue,
+  type HandshakeScheduler,
+  type ListenerCertificates,
+  tlsFacts,
+} from '@warren/platform/client-sockets'
 import type { Endpoints } from './proxy-header.ts'
 
-/** An accepted client before the protocol takes it. */
-export interface AcceptedClient {
-  readonly endpoints: Endpoints
-  /** Called when the client has logged in or disconnected. */
-  readonly settled: () => void
-}
-
 export interface ListenerTls {
-  readonly keeper: CertificateReloader
+  readonly keeper: ListenerCertificates
   readonly handshakeMs: number
   /** The certificate field that holds the user name. */
   readonly userName: CertificateName
@@ -25,25 +26,25 @@ export interface ListenerTls {
 }
 
 interface TlsDependencies {
-  readonly log: Log
-  readonly scheduler: Scheduler
+  readonly log: Pick<Log, 'debug' | 'warn'>
+  readonly scheduler: HandshakeScheduler
   /** Called for each handshake that fails. */
   readonly onFailure: (peer: string, reason: string, cause: Cause) => void
 }
 
-export class TlsAcceptor {
+export class TlsAcceptor<Client extends { readonly endpoints: Endpoints }> {
   readonly #server: Server
   readonly #handshakeMs: number
-  readonly #log: Log
+  readonly #log: Pick<Log, 'debug' | 'warn'>
   readonly #unguard: () => void
-  readonly #acceptedClients = new WeakMap<Socket, AcceptedClient>()
+  readonly #clients = new WeakMap<Socket, Client>()
   readonly #handshakes: HandshakeQueue
 
   /** `secured` is called after the handshake, once any required client certificate has been verified. */
   constructor(
     { keeper, handshakeMs, userName, clientId }: ListenerTls,
     { log, scheduler, onFailure }: TlsDependencies,
-    secured: (socket: TLSSocket, acceptedClient: AcceptedClient, facts: TlsFacts) => void,
+    secured: (socket: TLSSocket, client: Client, facts: TlsFacts) => void,
   ) {
     this.#handshakeMs = handshakeMs
     this.#log = log
@@ -54,23 +55,23 @@ export class TlsAcceptor {
       keeper,
       log,
       (accepted) => {
-        const { peerHost, peerPort } = this.#acceptedClients.get(accepted)?.endpoints ?? {}
+        const { peerHost, peerPort } = this.#clients.get(accepted)?.endpoints ?? {}
         return { address: `${peerHost}:${peerPort}`, headerBytes: accepted.bytesRead - accepted.readableLength }
       },
       onFailure,
     )
     this.#server.on('secureConnection', (socket) => {
       const accepted = acceptedSocket(socket)
-      const acceptedClient = accepted && this.#acceptedClients.get(accepted)
+      const client = accepted && this.#clients.get(accepted)
       if (socket.destroyed) return
-      if (acceptedClient === undefined) socket.destroy()
-      else secured(socket, acceptedClient, tlsFacts(socket, userName, clientId))
+      if (client === undefined) socket.destroy()
+      else secured(socket, client, tlsFacts(socket, userName, clientId))
     })
   }
 
   /** `rest` is the input that was read together with the PROXY header. */
-  accept(accepted: Socket, acceptedClient: AcceptedClient, rest: Buffer): void {
-    this.#acceptedClients.set(accepted, acceptedClient)
+  accept(accepted: Socket, client: Client, rest: Buffer): void {
+    this.#clients.set(accepted, client)
     // The socket has no other error listener until its handshake begins, and an unhandled error would end the process.
     accepted.on('error', () => undefined)
     if (rest.length > 0) {
@@ -79,7 +80,7 @@ export class TlsAcceptor {
       return
     }
     const onClose = (): void => {
-      const { peerHost, peerPort } = acceptedClient.endpoints
+      const { peerHost, peerPort } = client.endpoints
       this.#log.debug('connection closed before a byte was sent', { address: `${peerHost}:${peerPort}` })
     }
     awaitHello(accepted, this.#handshakeMs, { onHello: () => this.#handshakes.add(accepted), onClose })

@@ -3,7 +3,7 @@
  * on as one chunk, and an AEAD cipher adds a constant to its size, so any other encrypted bytes are an incomplete record.
  */
 import type { TLSSocket } from 'node:tls'
-import { acceptedSocket } from '@warren/platform'
+import { acceptedSocket } from '@warren/platform/client-sockets'
 
 /** ChaCha20 in TLS 1.2; TLS 1.3; AES-GCM in TLS 1.2; TLS 1.3 with Java's padding. */
 const RECORD_OVERHEADS = [21, 22, 29, 38]

@@ -7,7 +7,6 @@
  * one arrives, which the outbox writes in the same turn.
  */
 import { isUtf8 } from 'node:buffer'
-import type { Writable } from 'node:stream'
 import { type FrameLength, UNKNOWN } from './frame-lengths.ts'
 
 /** Up to this size, a copy costs less than a write of its own. */
@@ -24,8 +23,15 @@ export interface FramingOptions {
   readonly sendsText: boolean
 }
 
+/** An empty buffer follows the last of a series of whole messages. */
+interface MessageSink {
+  write(buffer: Buffer, done?: () => void): unknown
+  cork(): void
+  uncork(): void
+}
+
 export class MessageFramer {
-  readonly #socket: Writable
+  readonly #socket: MessageSink
   readonly #options: FramingOptions
   /** The beginning of a frame whose length is not known yet. */
   #header: Buffer = EMPTY
@@ -35,7 +41,7 @@ export class MessageFramer {
   /** The callbacks of the writes whose bytes are not all with the socket yet. */
   #held: (() => void)[] = []
 
-  constructor(socket: Writable, options: FramingOptions) {
+  constructor(socket: MessageSink, options: FramingOptions) {
     this.#socket = socket
     this.#options = options
   }

@@ -3,8 +3,8 @@ import { createServer, type IncomingHttpHeaders, type IncomingMessage, type Serv
 import type { Socket } from 'node:net'
 import { type Credentials, isProxied } from '@warren/auth'
 import type { WebSocketConfig } from '@warren/config'
-import type { TrustedProxies } from '@warren/platform'
-import { WebSocketServer } from 'ws'
+import type { TrustedProxies } from '@warren/platform/client-sockets'
+import { type WebSocket, WebSocketServer } from 'ws'
 import type { FrameLength } from './frame-lengths.ts'
 import { WebSocketStream } from './web-socket-stream.ts'
 
@@ -22,7 +22,8 @@ export interface WebSocketOptions extends Omit<WebSocketConfig, 'tls'> {
   readonly subprotocols: readonly string[]
   /** A client that offers none of the subprotocols is refused. */
   readonly needsSubprotocol: boolean
-  readonly frameLength: FrameLength
+  /** Absent on an I/O thread, which gets its output as WebSocket messages. */
+  readonly frameLength?: FrameLength
   readonly proxies?: TrustedProxies
   readonly upgradeTimeoutMs: number
   /** The limit on one WebSocket message before the login. */
@@ -37,8 +38,8 @@ interface UpgradeFacts {
 }
 
 interface UpgradeCallbacks {
-  /** Called before a valid request is answered. Returns false after it has closed the socket. */
-  readonly admit: (headers: IncomingHttpHeaders) => boolean
+  /** Called before a valid request is answered. The socket is closed unless the client is admitted. */
+  readonly admit: (headers: IncomingHttpHeaders, done: (isAdmitted: boolean) => void) => void
   readonly upgraded: (stream: WebSocketStream, facts: UpgradeFacts) => void
   /** Called after the socket has been closed. */
   readonly refused: (reason: string) => void
@@ -104,12 +105,14 @@ export class WebSocketAcceptor {
       return
     }
     if (callbacks === undefined) return
-    const isAdmitted = callbacks.admit(request.headers)
-    if (!isAdmitted) return
-    this.#server.handleUpgrade(request, socket, head, (webSocket) => {
+    const upgraded = (webSocket: WebSocket): void => {
       this.#waiting.delete(socket)
       const facts = { credentials: basicCredentials(request), isRelayed: this.#isRelayed(request) }
       callbacks.upgraded(new WebSocketStream(webSocket, socket, this.#options), facts)
+    }
+    callbacks.admit(request.headers, (isAdmitted) => {
+      if (isAdmitted) this.#server.handleUpgrade(request, socket, head, upgraded)
+      else socket.destroy()
     })
   }
 

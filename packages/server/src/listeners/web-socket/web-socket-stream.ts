@@ -10,7 +10,9 @@ const UNSUPPORTED_DATA = 1003
 const CONTROL_HEADER_BYTES = 6
 const NO_BYTES = Buffer.alloc(0)
 
-interface StreamOptions extends FramingOptions {
+interface StreamOptions extends Omit<FramingOptions, 'frameLength'> {
+  /** Without it, the caller writes WebSocket messages, and calls `setWithinMessage`. */
+  readonly frameLength?: FramingOptions['frameLength']
   /** A protocol that requires a subprotocol is binary, and refuses text messages (MQTT 5.0 §6). */
   readonly needsSubprotocol: boolean
   readonly loginBytesMax: number
@@ -21,12 +23,17 @@ export class WebSocketStream {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
   readonly #options: StreamOptions
-  readonly #framer: MessageFramer
+  readonly #framer: MessageFramer | undefined
   /** Why the node ends the WebSocket. */
   #failure: { readonly error: Error; readonly cause: Cause } | undefined = undefined
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
   #isPongPending = false
+  #isWithinMessage = false
+  /** The data of a ping that arrived within an outgoing message. */
+  #unansweredPing: Buffer | undefined = undefined
+  /** Set by `deferEnd`. */
+  #finishEnd: (() => void) | undefined = undefined
   /** The bytes of the incomplete message that `ws` buffers, apart from those in the read that began it. */
   pendingInputBytes = 0
 
@@ -34,8 +41,9 @@ export class WebSocketStream {
     this.#webSocket = webSocket
     this.#socket = socket
     this.#options = options
-    this.#framer = new MessageFramer(socket, options)
-    socket.once('close', () => this.#framer.discard())
+    const { frameLength, sendsText } = options
+    this.#framer = frameLength && new MessageFramer(socket, { frameLength, sendsText })
+    socket.once('close', () => this.#framer?.discard())
     socket.setTimeout(options.idleMs, () => {
       this.#failure ??= { error: new Error(`no WebSocket traffic for ${options.idleMs} ms`), cause: 'missedHeartbeats' }
       this.destroy()
@@ -96,12 +104,50 @@ export class WebSocketStream {
   }
 
   get isMidFrame(): boolean {
-    return this.#framer.isMidFrame
+    return this.#framer?.isMidFrame === true
+  }
+
+  /** Control frames wait while the output so far may end within a message. */
+  setWithinMessage(isWithin: boolean): void {
+    const ping = this.#unansweredPing
+    this.#isWithinMessage = isWithin
+    if (isWithin || ping === undefined) return
+    this.#unansweredPing = undefined
+    this.#pong(ping)
+  }
+
+  /**
+   * Reports the client's close frame, its end of the socket or its protocol error to `ended`, and answers it only in `end`.
+   * The protocol can thus process the earlier input first. `ws` would answer in its `close` and in an `end` listener.
+   */
+  deferEnd(ended: () => void): void {
+    const socket = this.#socket
+    const close = this.#webSocket.close.bind(this.#webSocket)
+    const endListeners = socket.listeners('end')
+    const passEnd = (): void => {
+      for (const listener of endListeners) Reflect.apply(listener, socket, [])
+    }
+    let answer: Parameters<typeof close> | undefined
+    let isDeferring = true
+    socket.removeAllListeners('end').on('end', () => (isDeferring ? ended() : passEnd()))
+    this.#webSocket.close = (...values) => {
+      if (!isDeferring) return close(...values)
+      answer ??= values
+      ended()
+    }
+    this.#finishEnd = () => {
+      isDeferring = false
+      if (this.#isWithinMessage) return this.destroy()
+      if (answer !== undefined) close(...answer)
+      else if (!socket.readableEnded) close(NORMAL_CLOSURE)
+      if (socket.readableEnded) passEnd()
+    }
   }
 
   /** `ws` writes its own control frames at once, so they never fall inside a message. */
   write(buffer: Buffer, done: () => void): void {
-    if (this.#webSocket.readyState === this.#webSocket.OPEN) this.#framer.write(buffer, done)
+    if (this.#webSocket.readyState === this.#webSocket.OPEN) (this.#framer ?? this.#socket).write(buffer, done)
+    else if (this.#framer === undefined) process.nextTick(done)
     else this.#framer.discard(done)
   }
 
@@ -122,7 +168,8 @@ export class WebSocketStream {
   }
 
   end(): void {
-    this.#webSocket.close(NORMAL_CLOSURE)
+    if (this.#finishEnd === undefined) this.#webSocket.close(NORMAL_CLOSURE)
+    else this.#finishEnd()
   }
 
   destroy(): void {
@@ -141,7 +188,8 @@ export class WebSocketStream {
 
   /** At most one pong is unsent, so that a client that pings without reading uses no memory (RFC 6455 §5.5.3). */
   #pong(data: Buffer): void {
-    if (this.#isPongPending) return
+    if (this.#isWithinMessage) this.#unansweredPing = Buffer.from(data)
+    if (this.#isPongPending || this.#isWithinMessage) return
     this.#isPongPending = true
     this.#webSocket.pong(data, false, () => {
       this.#isPongPending = false

@@ -1,0 +1,229 @@
+/** A listener with real I/O threads and sockets. `held-input.test.ts` has the cases about input that waits. */
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { copyFileSync, readFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { buffer } from 'node:stream/consumers'
+import { connect as connectTls } from 'node:tls'
+import { Scheduler, SILENT_LOG } from '@warren/kernel'
+import { CertificateReloader, NODE_TIMERS } from '@warren/platform'
+import { NodeMemory } from '@warren/resources'
+import { Authority } from '@warren/testkit/certificates'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { WebSocket } from 'ws'
+import { PreLoginLimiter } from '../pre-login-limiter.ts'
+import { TcpListener } from '../tcp-listener.ts'
+import { IoThreads } from './io-threads.ts'
+
+const MIB = 1024 * 1024
+const authority = new Authority()
+for (const name of ['first', 'second', 'default', 'host']) authority.issue(name)
+const ca = readFileSync(authority.file('ca'))
+afterAll(() => authority.remove())
+
+const until = (condition) => vi.waitUntil(condition, { timeout: 60_000, interval: 5 })
+
+function install(source, target) {
+  for (const suffix of ['', '-key']) copyFileSync(authority.file(source + suffix), authority.file(target + suffix))
+}
+
+function openTls() {
+  for (const target of ['default', 'host']) install('first', target)
+  const filesOf = (name) => ({ certFile: authority.file(name), keyFile: authority.file(`${name}-key`) })
+  const config = { ...filesOf('default'), minVersion: 'TLSv1.2', hosts: new Map([['mq.example.org', filesOf('host')]]) }
+  const keeper = new CertificateReloader({ purpose: 'test listener', log: SILENT_LOG, config, pollMs: 20 })
+  onTestFinished(() => keeper.close())
+  return { keeper, handshakeMs: 60_000, userName: { from: 'distinguishedName', type: 'dns', index: 0 } }
+}
+
+/** The protocol echoes its input. */
+async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {}) {
+  const memory = new NodeMemory(NODE_TIMERS)
+  const main = { isBusy: false, busyMs: 0 }
+  const onFailure = vi.fn()
+  const mainBusyMs = () => (main.busyMs += main.isBusy ? 1e9 : 0)
+  const options = { count, movesAll, account: memory.open(), log: SILENT_LOG, hasClients: () => true }
+  const threads = new IoThreads({ ...options, mainBusyMs, onFailure })
+  const clients = []
+  const accept = (transport) => {
+    const client = { transport, closes: [], causes: [] }
+    clients.push(client)
+    transport.recordClosesIn({ recordClose: (cause) => client.causes.push(cause) })
+    transport.loggedIn()
+    return {
+      receive: (chunk, bytes) => bytes > 0 && transport.write(Buffer.from(chunk.subarray(0, bytes)), () => {}),
+      transportClosed: (error) => client.closes.push(error),
+    }
+  }
+  const refusals = []
+  const listener = await TcpListener.listen(
+    { protocol: { accept }, address: { host: '127.0.0.1', port: 0 }, resets: true, ...spec },
+    {
+      broker: {
+        turn: { scheduler: new Scheduler(NODE_TIMERS) },
+        memory,
+        refusals: { record: (one) => refusals.push(one) },
+      },
+      fence: { isShut: false, holdsInput: false },
+      log: SILENT_LOG,
+      heldCloses: { count: 0 },
+      preLoginLimiter: new PreLoginLimiter({ inAll: limit, perAddress: limit }),
+      threads,
+    },
+  )
+  onTestFinished(async () => {
+    listener.close()
+    await threads.stop()
+  })
+  const onThreads = () => threads.facts().reduce((sum, { connections }) => sum + connections, 0)
+  return { port: listener.port, threads, clients, refusals, main, memory, onFailure, onThreads }
+}
+
+function track(socket) {
+  onTestFinished(() => void socket.destroy())
+  return socket.on('error', () => {})
+}
+
+async function echo(socket, text = 'ping') {
+  socket.write(text)
+  expect(String(await once(socket, 'data'))).toBe(text)
+}
+
+async function connectSecurely(port, options = {}) {
+  const socket = track(connectTls({ host: '127.0.0.1', port, ca, checkServerIdentity: () => undefined, ...options }))
+  await once(socket, 'secureConnect')
+  return socket
+}
+
+test('a plain connection moves only while the node is busy, returns when it is quiet, and loses no byte', async () => {
+  const { port, main, clients, onThreads } = await listen({}, { movesAll: false })
+  const [active, quiet] = [track(connect(port, '127.0.0.1')), track(connect(port, '127.0.0.1'))]
+  let count = 0
+  const echoUntil = async (condition) => {
+    while (!condition()) await echo(active, `message ${count++}`)
+  }
+  await echoUntil(() => count > 200)
+  expect(onThreads()).toBe(0)
+
+  main.isBusy = true
+  await echoUntil(() => onThreads() > 0)
+  await echo(quiet)
+  await echo(active)
+  expect(onThreads(), 'a client that sends little stays').toBe(1)
+
+  main.isBusy = false
+  await echoUntil(() => onThreads() === 0)
+  await echo(active)
+  expect(clients.flatMap(({ closes }) => closes)).toEqual([])
+  active.end()
+  await until(() => clients.some(({ closes }) => closes.length === 1))
+}, 120_000)
+
+test('renewed certificates reach every thread, also those of server names', async () => {
+  const { port } = await listen({ tls: openTls() }, { count: 2 })
+  const subjects = async (options) => {
+    const sockets = [await connectSecurely(port, options), await connectSecurely(port, options)]
+    return sockets.map((socket) => socket.getPeerCertificate().subject.CN).join()
+  }
+  const host = { servername: 'mq.example.org' }
+  expect(await subjects(host)).toBe('first,first')
+
+  install('second', 'host')
+  await until(async () => (await subjects(host)) === 'second,second')
+  expect(await subjects()).toBe('first,first')
+  install('second', 'default')
+  await until(async () => (await subjects()) === 'second,second')
+}, 120_000)
+
+test('a TLS session resumes on another thread', async () => {
+  const { port, threads } = await listen({ tls: openTls() }, { count: 2 })
+  const first = await connectSecurely(port, { maxVersion: 'TLSv1.2' })
+  const second = await connectSecurely(port, { maxVersion: 'TLSv1.2', session: first.getSession() })
+  expect(threads.facts().map(({ connections }) => connections)).toEqual([1, 1])
+  expect(second.isSessionReused()).toBe(true)
+})
+
+test('a crowd waits for the threads instead of being refused at the limit on unauthenticated connections', async () => {
+  const { port, refusals } = await listen({ tls: openTls() }, { limit: 60 })
+  await Promise.all(Array.from({ length: 150 }, async () => echo(await connectSecurely(port))))
+  expect(refusals).toEqual([])
+}, 120_000)
+
+test('silent TLS clients are still refused at that limit', async () => {
+  const { port, refusals } = await listen({ tls: openTls() }, { limit: 20 })
+  for (let i = 0; i < 25; i += 1) track(connect(port, '127.0.0.1'))
+  await until(() => refusals.length === 5)
+  expect(new Set(refusals.map(({ cause }) => cause))).toEqual(new Set(['countLimit']))
+})
+
+test('the send timeout keeps its cause, and releases the output', async () => {
+  const { port, clients, memory } = await listen({ tls: openTls(), sendTimeoutMs: 400 })
+  const socket = await connectSecurely(port)
+  await echo(socket)
+  socket.pause()
+  const done = vi.fn()
+  clients[0].transport.write(Buffer.alloc(64 * MIB), done)
+  await until(() => clients[0].closes.length > 0)
+
+  expect(clients[0].causes).toEqual(['stalledReader'])
+  expect(clients[0].closes[0].message).toMatch(/^send_timeout/)
+  expect(done).toHaveBeenCalledOnce()
+  expect(memory.totalBytes).toBe(0)
+})
+
+test('a client that has logged in gets a reset when the node destroys its connection', async () => {
+  const { port, clients, onThreads } = await listen()
+  const socket = track(connect(port, '127.0.0.1'))
+  while (onThreads() === 0) await echo(socket)
+  clients[0].transport.destroy('closedByOperator')
+  expect((await once(socket, 'error'))[0].code).toBe('ECONNRESET')
+})
+
+test('the threads send the last output before they stop, and the stop is no failure', async () => {
+  const { port, clients, threads, onFailure } = await listen({ tls: openTls() })
+  const socket = await connectSecurely(port)
+  await echo(socket)
+  const received = buffer(socket)
+  for (const text of ['good', 'bye']) clients[0].transport.write(Buffer.from(text), () => {})
+  await threads.stop()
+
+  expect(String(await received)).toBe('goodbye')
+  await until(() => clients[0].closes.length === 1)
+  expect(onFailure).not.toHaveBeenCalled()
+})
+
+test('a thread that fails is reported with its error, and its connections close', async () => {
+  const { port, clients, threads, onFailure } = await listen({ tls: openTls() })
+  await echo(await connectSecurely(port))
+  const unknownListener = 99
+  const other = track(connect(port, '127.0.0.1'))
+  await once(other, 'connect')
+  threads.move(unknownListener, other, { closed() {} })
+
+  await until(() => onFailure.mock.calls.length > 0 && clients[0].closes.length === 1)
+  expect(onFailure.mock.lastCall[0].message).toMatch(/^I\/O thread io-1 failed: .*LINK-1/)
+})
+
+test('a WebSocket message that is larger than the window stays whole, although the client pings meanwhile', async () => {
+  const frameLength = (output, start) => output.readUInt32BE(start)
+  const webSocket = { path: '/', subprotocols: [], request: {}, idleMs: 0, upgradeTimeoutMs: 60_000, frameLength }
+  const { port, onThreads } = await listen({ webSocket: { ...webSocket, loginBytesMax: 1024 } })
+  const client = new WebSocket(`ws://127.0.0.1:${port}/`)
+  onTestFinished(() => client.terminate())
+  await once(client, 'open')
+  const [small, large] = [8, 8 * MIB].map((bytes) => randomBytes(bytes))
+  for (const message of [small, large]) message.writeUInt32BE(message.length)
+  client.send(small)
+  await once(client, 'message')
+
+  const pings = setInterval(() => client.ping(), 1)
+  onTestFinished(() => clearInterval(pings))
+  client.send(large)
+  const [received] = await once(client, 'message')
+  await once(client, 'pong')
+
+  expect(received.equals(large)).toBe(true)
+  expect(onThreads()).toBe(1)
+  client.close(4000)
+  expect((await once(client, 'close'))[0], "the answer repeats the client's code").toBe(4000)
+}, 120_000)

@@ -1,0 +1,20 @@
+/** The program of an I/O thread. An uncaught error ends it, and the main thread then stops the node. */
+import { parentPort, workerData } from 'node:worker_threads'
+import type { WorkerSettings } from './io-thread.ts'
+import { RelayServer } from './relay-server.ts'
+import type { RingWriter } from './ring.ts'
+
+const { end, inputWindow, blockedMs }: WorkerSettings = workerData
+
+/** LINK-2. The time is not this thread's load, although its event loop counts it as active. */
+function block(writer: RingWriter): void {
+  const startMs = performance.now()
+  writer.waitForSpace()
+  blockedMs[0] = (blockedMs[0] ?? 0) + performance.now() - startMs
+}
+
+// Records are published after all sockets of an iteration have been read.
+const server = new RelayServer(end, { later: setImmediate, block }, inputWindow, () => setImmediate(process.exit))
+parentPort?.on('message', () => undefined) // A wait for the ring does not keep the thread alive.
+server.link.post({ kind: 'started' })
+server.link.listen()

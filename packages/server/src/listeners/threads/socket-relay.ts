@@ -1,0 +1,243 @@
+/**
+ * An I/O thread's side of one connection: it passes the socket's input to the main thread's `RingSocket`, and carries
+ * out that object's writes and closes. It decides nothing, so even the client's end is answered by the main thread.
+ */
+import { writeSync } from 'node:fs'
+import type { Socket } from 'node:net'
+import type { Cause } from '@warren/kernel'
+import type { DirectWriter, OpenSocket, ReadOptions, SocketEvents } from '../sockets/open-socket.ts'
+import { copiesDuringWrite, isTransferable } from '../sockets/socket-internals.ts'
+import { copyShared } from './ring.ts'
+import type { ThreadLink } from './thread-link.ts'
+import {
+  CREDIT,
+  CREDIT_BYTES_MIN,
+  DATA,
+  DESTROY,
+  END,
+  type FromThread,
+  INCOMPLETE,
+  INPUT_WINDOW_BYTES_MIN,
+  LAST_DATA,
+  LOGGED_IN,
+  PROBE,
+  PROGRESS,
+  RECALL,
+  type ToThread,
+} from './thread-messages.ts'
+
+/** A TLS socket begins a queued write one iteration after the previous one, even if the system accepts both at once. */
+const DESTROY_ITERATIONS_MAX = 4
+
+export interface RelayHost {
+  readonly link: ThreadLink<ToThread, FromThread>
+  /** See `ThreadMemory`. */
+  readonly inputWindow: Int32Array
+  /** The relay has output that the system has not accepted, and needs `reportProgress` until that returns false. */
+  watch(relay: SocketRelay): void
+  /** The main thread sends no further record that matters. */
+  forget(id: number): void
+}
+
+export class SocketRelay implements SocketEvents, DirectWriter {
+  descriptor = -1
+  directBytes = 0
+  readonly #host: RelayHost
+  readonly #id: number
+  readonly #open: OpenSocket
+  /** The input for which the main thread has sent no credit yet. */
+  #inputBytes = 0
+  #pendingBytes = 0
+  #isPaused = false
+  /** The output that the system has accepted, and for which the main thread has no credit yet. */
+  #outputBytes = 0
+  /** The sizes of the writes in progress. */
+  readonly #writes: number[] = []
+  #acceptedBytes = 0
+  /** After a `PROBE`, each read is followed by a report. */
+  #reports: 'none' | 'wanted' | 'scheduled' = 'none'
+  #isFinished = false
+  /** A WebSocket that read far ahead of its login would hit the size limit for unauthenticated clients. */
+  #awaitsLogin: boolean
+
+  constructor(host: RelayHost, id: number, open: OpenSocket) {
+    this.#host = host
+    this.#id = id
+    this.#open = open
+    this.#awaitsLogin = open.webSocket !== undefined
+  }
+
+  start(options: ReadOptions): void {
+    const { socket, webSocket } = this.#open
+    const ended = (): void => this.#send(END)
+    socket.allowHalfOpen = true
+    if (webSocket === undefined) socket.on('end', ended)
+    else webSocket.deferEnd(ended)
+    this.#open.read(this, this, options)
+    if (this.#isPaused) this.#open.stream.pause()
+  }
+
+  /** Hot path. */
+  received(chunk: Buffer, bytes: number): void {
+    const { link } = this.#host
+    const pendingBytes = this.#open.webSocket?.pendingInputBytes ?? 0
+    this.#inputBytes += bytes + Math.max(0, pendingBytes - this.#pendingBytes)
+    this.#pendingBytes = pendingBytes
+    if (bytes === 0) link.send(this.#id, DATA, pendingBytes)
+    else this.#sendBytes(DATA, chunk, bytes)
+    if (this.#reports === 'wanted') this.#reportSoon()
+    if (this.#isPaused || this.#hasWindow) return
+    this.#isPaused = true
+    this.#open.stream.pause()
+  }
+
+  /** The main thread keeps as much as it has memory for. */
+  receivedAfterFailure(chunk: Buffer, bytes: number): boolean {
+    this.#sendBytes(LAST_DATA, chunk, bytes)
+    return true
+  }
+
+  closed(error: NodeJS.ErrnoException | undefined, cause: Cause | undefined): void {
+    // A paused WebSocket on the main thread is still read, so it finds such a failure at once.
+    const isFoundByReading = error?.syscall === 'read' && this.#open.webSocket === undefined
+    const failure = error && {
+      message: error.message,
+      code: error.code,
+      isFoundByReading,
+      acceptedBytes: this.#outputBytes,
+    }
+    this.#finish()
+    this.#host.link.post({ kind: 'closed', id: this.#id, failure, cause })
+  }
+
+  /** Hot path. Takes a record of the main thread. */
+  take(kind: number, value: number, start: number, bytes: number): void {
+    if (kind === DATA) this.#write(start, bytes)
+    else if (kind === CREDIT) this.#credited(value)
+    else if (kind === END) this.#end()
+    else if (kind === DESTROY) this.destroy(value === 1)
+    else if (kind === LOGGED_IN) this.#loggedIn()
+    else if (kind === PROBE) this.#reportSoon()
+    else if (kind === RECALL) this.#return()
+  }
+
+  /** The main thread counts its writes as done, so they get the chance that they would have had there. */
+  destroy(resets: boolean, iterations = 0): void {
+    if (this.#writes.length > 0 && iterations < DESTROY_ITERATIONS_MAX)
+      setImmediate(() => this.destroy(resets, iterations + 1))
+    else if (resets) this.#open.reset()
+    else this.#open.stream.destroy()
+  }
+
+  /** A slow client may need many seconds for one write. Returns false once no write is in progress. */
+  reportProgress(): boolean {
+    if (this.#writes.length === 0 || this.#isFinished) return false
+    const acceptedBytes = this.#open.acceptedBytes(this)
+    if (acceptedBytes !== this.#acceptedBytes) this.#send(PROGRESS)
+    this.#acceptedBytes = acceptedBytes
+    return true
+  }
+
+  #sendBytes(kind: number, chunk: Buffer, bytes: number): void {
+    const { link } = this.#host
+    for (let at = 0; at < bytes; at += link.recordBytesMax)
+      link.trySend(this.#id, kind, this.#pendingBytes, chunk, at, Math.min(link.recordBytesMax, bytes - at))
+  }
+
+  get #hasWindow(): boolean {
+    return this.#inputBytes < (this.#awaitsLogin ? INPUT_WINDOW_BYTES_MIN : Atomics.load(this.#host.inputWindow, 0))
+  }
+
+  #loggedIn(): void {
+    this.#awaitsLogin = false
+    this.#open.webSocket?.loggedIn()
+    this.#credited(0)
+  }
+
+  #credited(bytes: number): void {
+    this.#inputBytes -= bytes
+    if (!this.#isPaused || !this.#hasWindow) return
+    this.#isPaused = false
+    this.#open.stream.resume()
+  }
+
+  #reportSoon(): void {
+    if (this.#reports === 'scheduled') return
+    this.#reports = 'scheduled'
+    setImmediate(() => {
+      const { tlsRecords, webSocket } = this.#open
+      this.#reports = 'wanted'
+      this.#send(INCOMPLETE, Number(tlsRecords?.isIncomplete() === true || webSocket?.hasIncompleteInput === true))
+    })
+  }
+
+  /** Hot path. */
+  #write(start: number, bytes: number): void {
+    const { socket, webSocket, stream } = this.#open
+    const ring = this.#host.link.incomingBytes
+    webSocket?.setWithinMessage(bytes > 0)
+    const written = this.#writeNow(socket, ring, start, bytes)
+    if (written === bytes) return
+
+    const restBytes = bytes - written
+    let rest = ring.subarray(start + written, start + bytes)
+    if (!copiesDuringWrite(socket)) {
+      rest = Buffer.allocUnsafe(restBytes)
+      copyShared(rest, 0, ring, start + written, restBytes)
+    }
+    if (this.#writes.push(restBytes) === 1) this.#host.watch(this)
+    stream.write(rest, this.#written)
+  }
+
+  #writeNow(socket: Socket, ring: Buffer, start: number, bytes: number): number {
+    // A destroyed socket has closed its descriptor, whose number may belong to another connection by now.
+    if (this.descriptor < 0 || this.#writes.length > 0 || socket.destroyed) return 0
+    let written: number
+    try {
+      written = writeSync(this.descriptor, ring, start, bytes)
+    } catch {
+      return 0 // The socket is full or broken. Its `write` waits, or reports the error.
+    }
+    this.directBytes += written
+    this.#sent(written)
+    return written
+  }
+
+  readonly #written = (error?: Error | null): void => {
+    const bytes = this.#writes.shift() ?? 0
+    if (!error) this.#sent(bytes)
+  }
+
+  #sent(bytes: number): void {
+    this.#outputBytes += bytes
+    if (this.#outputBytes < CREDIT_BYTES_MIN) return
+    this.#send(CREDIT, this.#outputBytes)
+    this.#outputBytes = 0
+  }
+
+  #end(): void {
+    this.descriptor = -1
+    this.#open.stream.end()
+  }
+
+  #return(): void {
+    const { link } = this.#host
+    const { socket, isPlain } = this.#open
+    const id = this.#id
+    if (!isPlain || this.#isPaused || this.#writes.length > 0 || !isTransferable(socket)) {
+      link.post({ kind: 'returned', id, socket: undefined })
+      return
+    }
+    // If the transfer fails, the socket reports its close.
+    if (link.postSocket({ kind: 'returned', id, socket })) this.#finish()
+  }
+
+  #send(kind: number, value = 0): void {
+    if (!this.#isFinished) this.#host.link.send(this.#id, kind, value)
+  }
+
+  #finish(): void {
+    this.#isFinished = true
+    this.#host.forget(this.#id)
+  }
+}

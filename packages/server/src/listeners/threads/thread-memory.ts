@@ -1,0 +1,77 @@
+/**
+ * Charges the data between the main thread and the I/O threads to the memory shares, and sizes the windows that limit it.
+ *
+ * WINDOW-1 The input that waits for a paused connection is charged to `waitingInput`, and the output that a thread has
+ * not passed to the operating system is charged to `output`.
+ * WINDOW-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
+ * or whose client does not read, then holds little more than it would on the main thread.
+ */
+import type { Account, Lease } from '@warren/resources'
+import { RECORD_BYTES_MAX } from './ring.ts'
+import { CREDIT_BYTES_MIN, INPUT_WINDOW_BYTES_MIN } from './thread-messages.ts'
+
+/** Two reads, so that a thread reads the next one while the main thread processes the first. */
+const WINDOW_BYTES_MAX = 2 * RECORD_BYTES_MAX
+/** One TLS record. */
+const OUTPUT_WINDOW_BYTES_MIN = 16_384
+const SHARE_PART = 1 / 8
+/** One connection may take this part of the memory that is left for all. */
+const WINDOW_PART = 1 / 4
+/** More than the socket buffers hold. Such readers have a second part, so that stalled clients do not slow them down. */
+const PROVEN_BYTES = 16_777_216
+/** Chunks share blocks of these sizes, so that a block is at most four times its input and can be reused. */
+const BLOCK_BYTES = [4_096, 16_384, 65_536, RECORD_BYTES_MAX] as const
+const POOLED_BLOCKS_MAX = 8
+
+export class ThreadMemory {
+  /** One word, which all threads read: the input that a connection may send before the main thread has taken it. */
+  readonly inputWindow = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  readonly #shares: Account['node']['shares']
+  readonly #input: Lease
+  readonly #output: Lease
+  readonly #pools = new Map<number, Buffer[]>(BLOCK_BYTES.map((bytes) => [bytes, []]))
+
+  constructor(account: Account) {
+    this.#shares = account.node.shares
+    this.#input = account.lease('waitingInput')
+    this.#output = account.lease('output')
+    this.updateInputWindow()
+  }
+
+  /** Returns a block for at least `bytes` of input, which is charged until `giveBack`. */
+  take(bytes: number): Buffer {
+    const size = BLOCK_BYTES.find((each) => each >= bytes) ?? bytes
+    this.#input.grow(size)
+    this.updateInputWindow()
+    return this.#pools.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size)
+  }
+
+  giveBack(block: Buffer): void {
+    this.#input.shrink(block.length)
+    this.updateInputWindow()
+    const pool = this.#pools.get(block.length)
+    if (pool !== undefined && pool.length < POOLED_BLOCKS_MAX) pool.push(block)
+  }
+
+  /** Call it also after the share may have changed. */
+  updateInputWindow(): void {
+    const freeBytes = this.#shares.waitingInput.limitBytes * SHARE_PART - this.#input.bytes
+    Atomics.store(this.inputWindow, 0, windowBytes(freeBytes, INPUT_WINDOW_BYTES_MIN))
+  }
+
+  /** Hot path. `acceptedBytes` is the output that the connection's socket has taken so far. */
+  outputWindowBytes(acceptedBytes: number): number {
+    const part = acceptedBytes >= PROVEN_BYTES ? 2 * SHARE_PART : SHARE_PART
+    return windowBytes(this.#shares.output.limitBytes * part - this.#output.bytes, OUTPUT_WINDOW_BYTES_MIN)
+  }
+
+  /** Hot path. A connection's output without credit has changed. Less than a step of credit has usually been sent. */
+  outputChanged(oldBytes: number, newBytes: number): void {
+    const change = (newBytes < CREDIT_BYTES_MIN ? 0 : newBytes) - (oldBytes < CREDIT_BYTES_MIN ? 0 : oldBytes)
+    if (change !== 0) this.#output.grow(change)
+  }
+}
+
+function windowBytes(freeBytes: number, bytesMin: number): number {
+  return Math.max(bytesMin, Math.min(WINDOW_BYTES_MAX, Math.floor(freeBytes * WINDOW_PART)))
+}

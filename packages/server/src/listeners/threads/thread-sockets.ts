@@ -1,0 +1,160 @@
+/**
+ * The main thread's table of the connections of one I/O thread.
+ *
+ * THREADSOCKETS-1 No byte reaches another connection. An id stays taken until the thread's last message for it, and is
+ * used again only after a billion others, when no ring can still hold one of its records.
+ */
+import type { Socket } from 'node:net'
+import { assertNever } from '@warren/kernel'
+import type { SocketEvents } from '../sockets/open-socket.ts'
+import type { Endpoints } from '../sockets/proxy-header.ts'
+import type { SocketFacts } from '../sockets/socket-opener.ts'
+import { type RingHost, RingSocket } from './ring-socket.ts'
+import { type LinkEnd, type LinkHandler, type LinkTiming, ThreadLink } from './thread-link.ts'
+import type { ThreadMemory } from './thread-memory.ts'
+import { ADMISSION, type FromThread, READY, type SocketMessage, type ToThread } from './thread-messages.ts'
+
+/** V8 stores integers below this without an allocation. */
+const ID_LIMIT = 2 ** 30
+
+/** The main thread's part of a connection whose socket is on an I/O thread. */
+export interface ThreadClient extends SocketEvents {
+  /** See `SocketOwner`. Returns whether the client may continue. */
+  isReadmitted(endpoints: Endpoints, address: string | undefined): boolean
+  openedOnThread(socket: RingSocket, facts: SocketFacts): void
+  /** Whether the connection could continue on another socket at this moment. */
+  readonly canChangeSocket: boolean
+  returned(socket: Socket): void
+}
+
+export interface ThreadEvents {
+  message(message: Exclude<FromThread, SocketMessage>): void
+  /** The thread has time for further new sockets. */
+  ready(): void
+}
+
+type Entry = { readonly socket: RingSocket; readonly client: ThreadClient; readonly listener: number }
+
+export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
+  readonly link: ThreadLink<FromThread, ToThread>
+  readonly memory: ThreadMemory
+  readonly waitingForRing = new Set<RingSocket>()
+  /** The new sockets for which the thread has not sent `READY` yet. */
+  backlog = 0
+  readonly #events: ThreadEvents
+  readonly #entries = new Map<number, Entry>()
+  /** The connections that began on the main thread, and can return to it. */
+  readonly #moved = new Set<Entry>()
+  #lastId = 0
+
+  constructor(end: LinkEnd, timing: LinkTiming, memory: ThreadMemory, events: ThreadEvents) {
+    this.link = new ThreadLink(end, this, timing)
+    this.memory = memory
+    this.#events = events
+  }
+
+  get count(): number {
+    return this.#entries.size
+  }
+
+  /** Passes on a socket that has not been read. */
+  open(listener: number, socket: Socket, endpoints: Endpoints, client: ThreadClient): void {
+    const { id } = this.add(listener, client)
+    if (this.link.postSocket({ kind: 'accepted', id, listener, socket, endpoints })) this.backlog += 1
+    else this.message({ kind: 'closed', id })
+  }
+
+  /** Passes on a plain socket that is in use. Returns undefined if that has failed, and the socket has closed. */
+  move(listener: number, socket: Socket, client: ThreadClient): RingSocket | undefined {
+    const ringSocket = this.add(listener, client, true)
+    if (this.link.postSocket({ kind: 'moved', id: ringSocket.id, listener, socket })) return ringSocket
+    this.#remove(ringSocket.id)
+    return undefined
+  }
+
+  add(listener: number, client: ThreadClient, isMoved = false): RingSocket {
+    do this.#lastId = (this.#lastId + 1) % ID_LIMIT
+    while (this.#entries.has(this.#lastId))
+    const entry = { socket: new RingSocket(this, this.#lastId, client), client, listener }
+    this.#entries.set(this.#lastId, entry)
+    if (isMoved) this.#moved.add(entry)
+    return entry.socket
+  }
+
+  /** Asks for up to `countMax` of the moved sockets. One that is in use at this moment stays until a later call. */
+  recall(countMax: number): void {
+    const idle = this.#moved.values().filter(({ socket, client }) => socket.isIdle && client.canChangeSocket)
+    for (const { socket } of idle.take(countMax)) socket.recall()
+  }
+
+  /** Hot path. */
+  take(id: number, kind: number, value: number, start: number, bytes: number): void {
+    if (kind !== READY) this.#entries.get(id)?.socket.take(kind, value, start, bytes)
+    else {
+      this.backlog -= value
+      this.#events.ready()
+    }
+  }
+
+  message(message: FromThread): void {
+    if (!('id' in message)) {
+      this.#events.message(message)
+      return
+    }
+    const entry = this.#entries.get(message.id)
+    if (entry === undefined) return
+    const { socket, client } = entry
+    switch (message.kind) {
+      case 'readmit':
+        this.link.send(socket.id, ADMISSION, Number(client.isReadmitted(message.endpoints, message.address)))
+        break
+      case 'opened':
+        client.openedOnThread(socket, message.facts)
+        break
+      case 'returned':
+        this.#returned(entry, message.socket)
+        break
+      case 'closed':
+        this.#remove(socket.id)
+        socket.closed(message.failure, message.cause)
+        break
+      default:
+        assertNever(message)
+    }
+  }
+
+  /** The sockets take turns, because one that finds the ring full again goes to the end. */
+  drained(): void {
+    for (const socket of this.waitingForRing) {
+      if (this.link.isFull) return
+      this.waitingForRing.delete(socket)
+      socket.pump()
+    }
+  }
+
+  /** The thread has ended, and its sockets with it. */
+  close(): void {
+    this.link.close()
+    for (const [id, { socket }] of this.#entries) {
+      socket.destroy()
+      this.message({ kind: 'closed', id })
+    }
+  }
+
+  #returned({ socket: ringSocket, client, listener }: Entry, socket: Socket | undefined): void {
+    const { id } = ringSocket
+    if (socket === undefined) ringSocket.stays(false)
+    else if (ringSocket.isIdle && client.canChangeSocket) {
+      this.#remove(id)
+      ringSocket.left()
+      client.returned(socket)
+    } else if (this.link.postSocket({ kind: 'moved', id, listener, socket })) ringSocket.stays(true)
+    else this.message({ kind: 'closed', id })
+  }
+
+  #remove(id: number): void {
+    const entry = this.#entries.get(id)
+    this.#entries.delete(id)
+    if (entry !== undefined) this.#moved.delete(entry)
+  }
+}
