@@ -152,6 +152,8 @@ export type Node = Versions &
     readonly processors?: number
     readonly mem_limit?: number
     readonly memory_by_use?: Readonly<Record<string, { readonly bytes: number; readonly limit: number }>>
+    /** `load` is the part of the last seconds in which the thread had work. Only I/O threads have `connections`. */
+    readonly threads?: readonly { readonly name: string; readonly load: number; readonly connections?: number }[]
     readonly mem_alarm?: boolean
     readonly disk_free_limit?: number
     readonly disk_free_alarm?: boolean

@@ -115,6 +115,7 @@ export const DEVIATIONS: readonly Deviation[] = [
   },
   { why: 'a queue is one piece in memory', at: /\.backing_queue_status\.\w+$/ },
   { why: 'memory has other parts', request: /\/memory/, at: /^body\.memory\.\w+$/ },
+  { why: 'a node also shows the load of its threads', request: /^GET \/nodes/, at: /\.threads$/ },
   {
     why: 'a node has other programs, files and ports',
     at: /\.(?:applications|log_files|config_files|enabled_plugins)(?:\.length|\[.*)$/,

@@ -65,8 +65,14 @@ function runtimeLines(facts: Facts): string[] {
     `Node name: ${factText(facts, 'node_name')}`,
     `Node.js version: ${factText(facts, 'runtime_version')}`,
     `Cluster heartbeat timeout (net_ticktime): ${factText(facts, 'net_ticktime')}`,
+    ...factList(facts, 'threads').filter(isFacts).map(threadLine),
     ...Object.entries(factsBelow(facts, 'tags')).map(([name, value]) => `Tag ${name}: ${value}`),
   ]
+}
+
+function threadLine(thread: Facts): string {
+  const connections = 'connections' in thread ? `, connections: ${factText(thread, 'connections')}` : ''
+  return `Load of thread ${factText(thread, 'name')}: ${Math.round(100 * factNumber(thread, 'load'))}%${connections}`
 }
 
 function memoryLines(facts: Facts, amount: (bytes: number) => string): string[] {

@@ -60,6 +60,7 @@ import {
   queueTypeLabel,
   RESOURCE_LIMITS,
   RESOURCES,
+  THREADS,
   WAITS,
 } from './node-metrics.ts'
 import {
@@ -215,6 +216,12 @@ function* nodeLines(subject: NodeSubject): Iterable<string> {
   yield* tableLines(PREFIX, NODE_METRICS, unlabelled(subject))
   const uses = subject.snapshot.memoryUses.map((one) => ({ labels: labelText({ use: one.use }), subject: one }))
   yield* tableLines(PREFIX, MEMORY_USES, uses)
+  const { threads = [] } = subject.snapshot
+  yield* tableLines(
+    PREFIX,
+    THREADS,
+    threads.map((one) => ({ labels: labelText({ thread: one.name }), subject: one })),
+  )
   const { protocols } = subject.scraped
   const clients = protocols.map(({ protocol, sums }) => ({ labels: labelText({ protocol }), subject: sums }))
   yield* tableLines(PREFIX, [...GLOBAL_RECEIVED, ...GLOBAL_CLIENTS], clients)

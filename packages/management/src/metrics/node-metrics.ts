@@ -10,6 +10,7 @@ import {
   type NodeTotals,
   type Row,
   type ScrapedFacts,
+  type ThreadLoad,
 } from '@warren/operations'
 import { familyLines, type Labels, labelText, type MetricType, metrics, type Sample } from './exposition.ts'
 
@@ -140,6 +141,14 @@ export const NODE_METRICS = [
 export const MEMORY_USES = metrics<NodeSnapshot['memoryUses'][number]>('gauge', {
   memory_use_bytes: ['Memory held for one use', ({ bytes }) => bytes],
   memory_use_limit_bytes: ['Current memory limit of one use', ({ limitBytes }) => limitBytes],
+})
+
+/** Reported per thread. */
+export const THREADS = metrics<ThreadLoad>('gauge', {
+  thread_load_ratio: [
+    'Part of the last seconds in which the main thread or an I/O thread had work',
+    ({ load }) => load,
+  ],
 })
 
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {

@@ -149,6 +149,7 @@ export function nodeJson(
     run_queue: 0,
     running: true,
     sockets_total: fileDescriptors.socketsLimit,
+    threads: (snapshot.threads ?? []).map(({ minuteLoad: _, ...thread }) => thread),
     uptime: snapshot.uptimeSeconds * 1000,
     ...growthOf(`node ${member.id}`, counters).details(counters, 'node_stats'),
     ...(disk === undefined ? {} : diskJson(disk, diskKey, growthOf)),

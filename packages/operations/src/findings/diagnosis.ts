@@ -27,6 +27,7 @@ import {
 } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
+  busyFindings,
   certificateFindings,
   clockFindings,
   domainFindings,
@@ -383,6 +384,7 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ...memberFindings(app),
     ...ofAlarms,
     ...snapshots.flatMap(stallFindings),
+    ...snapshots.flatMap(busyFindings),
     ...duplicateFindings(snapshots),
     ...snapshots.flatMap(certificateFindings),
     ...snapshots.flatMap(clockFindings),

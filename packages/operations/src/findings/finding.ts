@@ -55,6 +55,7 @@ export const NODE_FINDINGS = {
   damaged: 'error',
   stuck: 'error',
   node_stalled: 'warning',
+  node_busy: 'info',
   duplicate_node: 'warning',
   certificate_expiring: 'warning',
   clock_skew: 'warning',

@@ -11,6 +11,7 @@ import { membersOf } from '../registry/run-action.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
+  busyFindings,
   certificateFindings,
   clockFindings,
   domainFindings,
@@ -75,6 +76,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
   tally.add(guaranteeFindings(metadata))
   const snapshot = node.snapshot()
   tally.add(stallFindings(snapshot))
+  tally.add(busyFindings(snapshot))
   tally.add(duplicateFindings([snapshot]))
   tally.add(snapshot.alarms.map(() => findingOf('alarm', { kind: 'node', name: node.name }, {})))
   tally.add([...certificateFindings(snapshot), ...clockFindings(snapshot), ...settingFindings(snapshot)])

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { OperatorCluster } from '../../test-support/operator-cluster.ts'
 import { failureDomains } from '../cluster/failure-domains.ts'
 import { healthReport } from './health-report.ts'
-import { certificateFindings, domainFindings, memberFindings, serviceFindings } from './local-findings.ts'
+import { busyFindings, certificateFindings, domainFindings, memberFindings, serviceFindings } from './local-findings.ts'
 
 test.each([
   [{ isBlocked: true }, 'blocked', null],
@@ -65,6 +65,22 @@ test.each([
   [-5_001, ['rabbit@a']],
 ])('a clock that is %i ms ahead names the nodes %j', async (clockAheadMs, names) => {
   expect(await namesOf('clock_skew', { snapshot: { clockAheadMs } })).toEqual(names)
+})
+
+test.each([
+  [[{ name: 'main', load: 1 }], []],
+  [[{ name: 'main', load: 1, minuteLoad: 0.89 }], []],
+  [[{ name: 'main', load: 0, minuteLoad: 0.9 }], ['main']],
+  [
+    [
+      { name: 'main', load: 1, minuteLoad: 0.92 },
+      { name: 'io-1', load: 1, minuteLoad: 0.99 },
+    ],
+    ['io-1'],
+  ],
+])('with the threads %j, the finding about a busy node names %j', async (threads, names) => {
+  expect(busyFindings({ name: 'rabbit@a', threads }).map(({ facts }) => facts.thread)).toEqual(names)
+  expect(await namesOf('node_busy', { snapshot: { threads } })).toHaveLength(names.length)
 })
 
 test('each certificate that expires within two weeks has one finding, which is an error after the expiry', async () => {

@@ -23,6 +23,8 @@ import { workerFindings } from './worker-findings.ts'
 
 /** Far more than NTP leaves, and than the delay of a heartbeat that still counts. */
 const CLOCK_OFFSET_MS_MAX = 5_000
+/** Beyond this load, a thread's latency rises steeply. */
+const BUSY_LOAD = 0.9
 /** As in the alert BrokerCertificateExpiring. */
 const CERTIFICATE_NOTICE = { count: 2, unit: 'weeks' } as const
 
@@ -83,6 +85,14 @@ export function stallFindings({ name, lastStall }: NodeSnapshot): readonly Findi
   const { atMs, delayMs, cpuMs, vhost, connection } = lastStall
   const facts = { stall_ms: delayMs, cpu_ms: cpuMs, heaviest_vhost: vhost, heaviest_connection: connection }
   return [findingOf('node_stalled', { kind: 'node', name }, facts, atMs)]
+}
+
+/** Names the busiest thread, because more I/O threads help only if that is one of them. */
+export function busyFindings({ name, threads = [] }: NodeSnapshot): readonly Finding[] {
+  const [busiest] = threads.toSorted((a, b) => (b.minuteLoad ?? 0) - (a.minuteLoad ?? 0))
+  if (busiest?.minuteLoad === undefined || busiest.minuteLoad < BUSY_LOAD) return []
+  const facts = { thread: busiest.name, load: busiest.minuteLoad, io_threads: threads.length - 1 }
+  return [findingOf('node_busy', { kind: 'node', name }, facts)]
 }
 
 /** Several nodes usually refuse the same copy, which is reported once. */

@@ -8,7 +8,7 @@
 import type { NodeId, NodeName } from '@warren/kernel'
 import { isMemberLive, type MemberRecord, type Metadata, nodeGroupOf, siblingsOf } from '@warren/model'
 import type { Place } from './node-control.ts'
-import type { DiskSnapshot, DiskWork, NodeSnapshot, NodeTotals } from './node-reports.ts'
+import type { DiskSnapshot, DiskWork, NodeSnapshot, NodeTotals, ThreadLoad } from './node-reports.ts'
 
 type Members = Pick<ReadonlyMap<NodeId, MemberRecord>, 'get'>
 type Roster = Pick<Metadata, 'allMembers'>
@@ -101,6 +101,7 @@ export function mergeSnapshots(own: NodeSnapshot, siblings: readonly NodeSnapsho
     memoryLimitBytes: sum((one) => one.memoryLimitBytes),
     loopDelayMsBySecond: longest('loopDelayMsBySecond'),
     loopDelayCpuMsBySecond: longest('loopDelayCpuMsBySecond'),
+    ...(own.threads && { threads: own.threads.map((thread) => busiestOf(thread, siblings)) }),
     fileDescriptors: all.map((one) => one.fileDescriptors).reduce(addNumbers),
     memoryUses: [...Map.groupBy(uses, ({ use }) => use).values()].map((same) => same.reduce(addNumbers)),
     memory: {
@@ -108,6 +109,12 @@ export function mergeSnapshots(own: NodeSnapshot, siblings: readonly NodeSnapsho
       parts: own.memory.parts.map(([name]) => [name, partBytes(name)]),
     },
   }
+}
+
+/** The busiest of the group's threads with the name of `own`. */
+function busiestOf(own: ThreadLoad, siblings: readonly NodeSnapshot[]): ThreadLoad {
+  const others = siblings.flatMap(({ threads = [] }) => threads.filter(({ name }) => name === own.name))
+  return others.reduce((busiest, next) => (next.load > busiest.load ? next : busiest), own)
 }
 
 export function mergeLogins(all: readonly NodeTotals[]): Pick<NodeTotals, 'logins'> {

@@ -115,6 +115,7 @@ async function status({ node, app }: AppContext): Promise<ControlReply> {
     rabbitmq_version: snapshot.rabbitmqVersion,
     runtime_version: snapshot.runtimeVersion,
     ...(Object.keys(snapshot.tags).length > 0 ? { tags: { ...snapshot.tags } } : {}),
+    ...(snapshot.threads && { threads: snapshot.threads.map(({ minuteLoad: _, ...thread }) => thread) }),
     totals: {
       connection_count: snapshot.connectionCount,
       queue_count: app.metadata.queueCount,

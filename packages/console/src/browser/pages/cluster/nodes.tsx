@@ -15,7 +15,7 @@ import { apiPath, withQuery } from '../../state/api.ts'
 import { rateOrZero, UNKNOWN_RATES } from '../../state/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { hashOf } from '../../text/address.ts'
-import { bytesText, countText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'
+import { bytesText, counted, countText, isKnown, trafficText, UNKNOWN } from '../../text/amounts.ts'
 import { durationText } from '../../text/times.ts'
 import { StoppedNode } from './stopped-node.tsx'
 import { Workload } from './workload.tsx'
@@ -192,6 +192,7 @@ function Running({ node }: { readonly node: Node }): JSX.Element {
           <MemoryParts memory={node.memory} />
         </Section>
         <MemoryUses uses={node.memory_by_use} />
+        <ThreadLoads threads={node.threads} />
         <Section title="Node">
           <Facts
             facts={[
@@ -240,6 +241,21 @@ function MemoryUses({ uses = {} }: { readonly uses: Node['memory_by_use'] }): JS
   })
   return facts.length === 0 ? null : (
     <Section title="Memory by use">
+      <Facts facts={facts} />
+    </Section>
+  )
+}
+
+/** As for the finding about a busy node. */
+const BUSY_LOAD = 0.9
+
+function ThreadLoads({ threads = [] }: { readonly threads: Node['threads'] }): JSX.Element | null {
+  const facts = threads.map(({ name, load, connections }) => {
+    const text = `${Math.round(100 * load)} %${connections === undefined ? '' : `, ${counted(connections, 'connection')}`}`
+    return [name, <Meter key={name} used={load} limit={1} text={text} isLow={load >= BUSY_LOAD} />] as const
+  })
+  return facts.length === 0 ? null : (
+    <Section title="Thread load">
       <Facts facts={facts} />
     </Section>
   )

@@ -224,6 +224,15 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
         : 'Start the nodes that are down, and use “Rebalance” on the cluster page to spread the replicas.',
     }
   },
+  node_busy: ({ thread, load, io_threads: ioThreads }) => ({
+    title: `is limited by its thread ${String(thread)}, which was ${Math.round(100 * Number(load))} % busy for a minute`,
+    advice:
+      thread !== 'main'
+        ? 'Raise io_threads if the machine has idle cores.'
+        : ioThreads === 0
+          ? 'Give the node four cores, so that it uses I/O threads, or spread its queues and clients over more nodes.'
+          : 'Spread its queues and clients over more nodes. The node’s page shows its current workload.',
+  }),
   node_stalled: ({ stall_ms: ms, heaviest_vhost: vhost, heaviest_connection: connection }) => {
     const heaviest = [
       ...(typeof vhost === 'string' ? [`virtual host '${vhost}'`] : []),
