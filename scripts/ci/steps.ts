@@ -41,6 +41,16 @@ const PROTOCOL_TESTS = [
   'protocols/pairs',
   'streams/stream-protocol',
 ].map((name) => `test/conformance/${name}.test.ts`)
+const THREAD_FILES = ['packages/server/src/listeners/', 'packages/session/src/transport/', 'packages/platform/src/tls/']
+/** With the protocols' tests, these cover what a node with I/O threads does differently. */
+const SOCKET_TESTS = [
+  ...['clients', 'external', 'handshakes'].map((name) => `conformance/tls/${name}`),
+  ...['pre-login-limits', 'proxy', 'trusted-proxies'].map((name) => `conformance/entry/${name}`),
+  ...['closed-sockets', 'large-messages', 'listeners'].map((name) => `conformance/protocols/${name}`),
+  ...['conformance/hostile', 'conformance/limits/limits', 'cluster/alarms', 'cluster/vhost-alarms', 'cluster/signals'],
+].map((name) => `test/${name}.test.ts`)
+/** Servers with four or more cores have I/O threads by default, and CI's machines may have fewer. */
+const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
 
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
 const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
@@ -107,6 +117,14 @@ function regressionSteps(firstSeed: number): JobStep[] {
       usesPackageBundle: false,
     }),
     soak(`shapes 12 ${firstSeed}`, { seconds: 60, cores: 2, when: 'always', needs: ['debian'] }),
+    soak(`shapes 6 ${firstSeed + 12}`, {
+      name: 'thread-shapes',
+      seconds: 35,
+      cores: 2,
+      when: 'always',
+      needs: ['debian'],
+      env: WITH_THREADS,
+    }),
     soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
     slowTests('stored-data', 'test/cluster/stored-data.test.ts', {
       ...WITH_NODES,
@@ -136,7 +154,18 @@ function processSteps(): JobStep[] {
     when: GROUP_FILES,
     env: { WARREN_TEST_GROUP: '4' },
   })
-  return [...shards, onGroup, slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 70, cores: 1 })]
+  const withThreads = (name: string, files: readonly string[], seconds: number): JobStep =>
+    slowTests(name, files.join(' '), { ...WITH_NODES, seconds, when: THREAD_FILES, env: WITH_THREADS })
+  const onThreads = [
+    withThreads('thread-conformance', PROTOCOL_TESTS, 120),
+    withThreads('thread-sockets', SOCKET_TESTS, 180),
+  ]
+  return [
+    ...shards,
+    onGroup,
+    ...onThreads,
+    slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 70, cores: 1 }),
+  ]
 }
 
 function packageSteps(): JobStep[] {
@@ -205,6 +234,7 @@ function soakSteps(): JobStep[] {
     soak('drop 20000', { seconds: 90 }),
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),
+    soak('memory 45', { name: 'thread-memory', seconds: 90, env: WITH_THREADS }),
     soak('tenants 90', { seconds: 120 }),
     soak('moves 12', { seconds: 90 }),
     soak('mirrored 5', { seconds: 90 }),

@@ -28,6 +28,7 @@ if (options.systems.includes('rabbitmq') && !rabbitmqInstalled())
   stop("Debian's package rabbitmq-server is not installed")
 // Signals become an exit, whose handlers remove the namespaces and their processes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => process.exit(130))
+process.env['WARREN_TEST_IO_THREADS'] = String(options.ioThreads)
 useBundle()
 if (options.isFailover) await failover()
 else await rounds()

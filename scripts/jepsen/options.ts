@@ -26,6 +26,7 @@ ROUNDS: default 20. SEED: default 1.
 --workloads LIST: the workloads beside the queue workload, on Warren only: all, none, or some of
   ${WORKLOAD_KINDS.join(',')}. The default is all, and none in a comparison with RabbitMQ.
 --nodes-per-machine COUNT: makes each of the N nodes a node group, on Warren only; 1 to 4, default 1.
+--io-threads COUNT: Warren's nodes move every client to one of this many I/O threads; 0 to 4, default 2.
 --ticktime SECONDS: net_ticktime and failover_timeout of the nodes; default 5, as Warren has it (RabbitMQ's own default is 60).
 --json FILE keeps the results, --logs the nodes' logs also when all is well.`
 
@@ -34,6 +35,7 @@ export interface Options {
   readonly systems: readonly System[]
   readonly nodes: number
   readonly nodesPerMachine: number
+  readonly ioThreads: number
   readonly fault: FaultKind | 'mixed' | 'disks'
   readonly workloads: readonly WorkloadKind[]
   readonly rounds: number
@@ -57,6 +59,7 @@ export function readOptions(): Options {
     mode: { type: 'string', default: 'auto' },
     nodes: { type: 'string', default: '3' },
     'nodes-per-machine': { type: 'string', default: '1' },
+    'io-threads': { type: 'string', default: '2' },
     fault: { type: 'string', default: 'mixed' },
     rounds: { type: 'string', default: '20' },
     seed: { type: 'string', default: '1' },
@@ -85,6 +88,7 @@ export function readOptions(): Options {
     modesOf,
     nodes,
     nodesPerMachine,
+    ioThreads: numberOf(flags['io-threads'], 0, 4),
     fault,
     workloads: workloadsOf(flags.workloads ?? (systems.includes('rabbitmq') ? 'none' : 'all')),
     json: flags.json,

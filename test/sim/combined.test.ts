@@ -9,6 +9,13 @@ test.each([...seedsFrom(1, 16)])(
   },
 )
 
+test.each([...seedsFrom(1, 4)])(
+  'the same holds if reads, pauses and closes are as late as on an I/O thread: seed %i',
+  async (seed) => {
+    expect((await new CombinedRun(seed, undefined, 2).run())['confirmed']).toBeGreaterThan(0)
+  },
+)
+
 test('a seed of the combined workload gives the same run each time', async () => {
   expect(await new CombinedRun(7).run()).toEqual(await new CombinedRun(7).run())
 })

@@ -82,6 +82,8 @@ export class AmqpClient implements Transport {
   readonly #reader: SimReader
   #content: PartialContent | undefined = undefined
   #isPaused = false
+  /** With an I/O thread's lag, a read that is under way still arrives after a pause. */
+  #hasReadUnderWay = false
   #isFlushScheduled = false
   #isDestroyed = false
 
@@ -127,6 +129,7 @@ export class AmqpClient implements Transport {
 
   pauseReading(): void {
     this.#isPaused = true
+    this.#hasReadUnderWay = this.#host.ioLagMs > 0 && this.#isFlushScheduled
   }
 
   resumeReading(): void {
@@ -135,7 +138,7 @@ export class AmqpClient implements Transport {
   }
 
   end(): void {
-    this.#timers.soon(() => this.destroy())
+    this.#host.afterIoLag(() => this.destroy())
   }
 
   /** Drops the socket. Frames that the broker has not read yet are lost. */
@@ -148,7 +151,7 @@ export class AmqpClient implements Transport {
     this.#isDestroyed = true
     this.#watch.closed()
     this.#listener.closed(reason)
-    this.#timers.soon(() => {
+    this.#host.afterIoLag(() => {
       this.#connection?.transportClosed(undefined)
       this.#connection = undefined
     })
@@ -162,9 +165,11 @@ export class AmqpClient implements Transport {
   #scheduleFlush(): void {
     if (this.#isFlushScheduled) return
     this.#isFlushScheduled = true
-    this.#timers.soon(() => {
+    this.#host.afterIoLag(() => {
+      const mayRead = !this.#isPaused || this.#hasReadUnderWay
       this.#isFlushScheduled = false
-      if (this.#isPaused || this.#isDestroyed) return
+      this.#hasReadUnderWay = false
+      if (!mayRead || this.#isDestroyed) return
       this.#reader.read((bytes) => this.#isDestroyed || this.#connection?.receive(bytes, bytes.length))
     })
   }

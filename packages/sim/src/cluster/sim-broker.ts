@@ -94,6 +94,10 @@ export class SimBroker {
     }
   }
 
+  get ioLagMs(): number {
+    return this.#world.ioLagMs
+  }
+
   get isEnded(): boolean {
     return this.#isEnded
   }
@@ -116,6 +120,12 @@ export class SimBroker {
   output(connection: FencedConnection, send: () => void, dropped?: () => void): void {
     if (this.fence?.isShut === true) this.fence.wait(connection, send, dropped)
     else send()
+  }
+
+  /** Runs `action` after the delay of an I/O thread, or else in the next turn. */
+  afterIoLag(action: () => void): void {
+    if (this.ioLagMs > 0) this.timers.after(this.ioLagMs, action)
+    else this.timers.soon(action)
   }
 
   /** Ends all connections, as if their clients had left. The broker records these closes as its own. */

@@ -40,8 +40,9 @@ export class CombinedRun {
   #leaderChanges = 0
   #hasBegun = false
 
-  constructor(seed: number, traceEvents?: number) {
+  constructor(seed: number, traceEvents?: number, ioLagMs = 0) {
     const world = new World(seed, traceEvents)
+    world.ioLagMs = ioLagMs
     this.#world = world
     this.#cluster = new SimCluster(world)
     this.faultMode = world.pick<FaultMode>(['none', 'crashes', 'all-faults']) ?? 'all-faults'

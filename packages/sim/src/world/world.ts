@@ -38,6 +38,8 @@ export class World {
   hasWorkloadEnded = false
   /** Until a data directory is restored from a copy, no node may report that. */
   hasRestoredNodes = false
+  /** How late an AMQP client's reads, pauses and closes reach a node, as with I/O threads. */
+  ioLagMs = 0
   readonly clockSteps = new ClockSteps()
   readonly #events = new EventHeap()
   readonly #trace: Trace

@@ -22,6 +22,12 @@ const HEAP_MIB = 4096
 /** Makes the first node of every test cluster a node group of this size. */
 const FIRST_GROUP_SIZE = Number(process.env['WARREN_TEST_GROUP'] ?? 1)
 
+/** `WARREN_TEST_IO_THREADS` gives every node that many I/O threads, and moves each plain connection to one at once. */
+function threadVariables(): NodeJS.ProcessEnv {
+  const count = process.env['WARREN_TEST_IO_THREADS']
+  return count ? { WARREN_IO_THREADS: count, WARREN_TEST_MOVE_SOCKETS: '1' } : {}
+}
+
 /** These processes are killed when this one exits. */
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
@@ -283,8 +289,9 @@ export class LocalNode {
   /** Nodes and ctl find local nodes by name through files below TMPDIR. */
   get #environment(): NodeJS.ProcessEnv {
     const { isPublic, folder } = this.options
+    const variables = { ...process.env, ...threadVariables() }
     // A node would start twice to set this variable.
-    return isPublic === true ? process.env : { MALLOC_ARENA_MAX: '2', ...process.env, TMPDIR: dirname(folder) }
+    return isPublic === true ? variables : { MALLOC_ARENA_MAX: '2', ...variables, TMPDIR: dirname(folder) }
   }
 
   get #address(): string {
