@@ -6,6 +6,10 @@ import { stop } from '../command-line.ts'
 const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: string]>> = {
   messages: ['./messages/main.ts', 'throughput, latency and failover, in pairs with RabbitMQ or other releases'],
   pinned: ['./pinned/main.ts', 'messages per CPU second beside other releases, all on one core at once (Linux)'],
+  threads: [
+    './threads/main.ts',
+    'CPU time of the main thread and of all threads, with and without I/O threads (Linux)',
+  ],
   memory: ['./messages/memory.ts', 'resident memory and idle CPU time, in pairs with RabbitMQ'],
   commits: ['./commits/main.ts', 'transactions of one message on three nodes, in pairs with RabbitMQ'],
   protocols: ['./protocols/main.ts', 'STOMP, MQTT and AMQP 1.0, in pairs with RabbitMQ and Mosquitto'],
@@ -33,6 +37,7 @@ const BENCHMARKS: Readonly<Record<string, readonly [file: string, summary: strin
 const AS_INSTALLED = [
   'messages',
   'pinned',
+  'threads',
   'memory',
   'commits',
   'streams',
@@ -60,10 +65,8 @@ if (name === 'list') console.log(list)
 else if (benchmark === undefined) stop(list)
 else {
   const needsPeer = !process.argv.some((word) => /^--(?:alone|against|watched|encryption|arguments|help)\b/.test(word))
-  const comparesRabbitmq =
-    ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name) ||
-    process.argv.includes('--rabbitmq')
-  if (comparesRabbitmq && needsPeer && !selectReferenceRabbitmq())
+  const comparesRabbitmq = ['messages', 'memory', 'commits', 'protocols', 'streams', 'degraded'].includes(name)
+  if (((comparesRabbitmq && needsPeer) || process.argv.includes('--rabbitmq')) && !selectReferenceRabbitmq())
     console.error("The installation failed. Comparing with Debian's rabbitmq-server instead, if it is installed.")
   if (AS_INSTALLED.includes(name) && !process.argv.includes('--help')) useBundle({ isAsShipped: true })
   await import(benchmark[0])
