@@ -49,7 +49,7 @@ class Load {
   #onReport: () => void = () => {}
 
   constructor(scenario: PerfScenario, system: System) {
-    this.#perf = runPerf(perfFlags(scenario, scenario.load, system))
+    this.#perf = runPerf(perfFlags(scenario, scenario.load, system), system.authority)
     this.#perf.onReport((delivered) => {
       this.latest = readingOf(system, delivered)
       this.#onReport()
