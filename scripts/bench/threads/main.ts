@@ -54,6 +54,9 @@ try {
     }
     print(name, costs)
   }
+} catch (error) {
+  for (const server of servers) console.error(`${server.name}:\n${server.logTail?.() ?? ''}`)
+  throw error
 } finally {
   await Promise.all(servers.map((server) => server.stop()))
   authority.remove()

@@ -13,6 +13,7 @@ export interface Server {
   readonly tls: System
   /** Only Warren has these. */
   readonly mqttUrls?: { readonly tls: string; readonly webSocket: string }
+  logTail?(): string
   stop(): Promise<void>
 }
 
@@ -31,6 +32,7 @@ export async function startWarren({ name, programs }: Version, threads: number, 
   return {
     ...systemsOf(name, node, port, authority),
     mqttUrls: { tls: `mqtts://localhost:${mqttPort}`, webSocket: `ws://127.0.0.1:${node.port('web-mqtt')}/ws` },
+    logTail: () => node.logTail(),
     stop: () => cluster.close(),
   }
 }
@@ -45,6 +47,9 @@ export async function startRabbitmq(authority: Authority): Promise<Server> {
 function tlsSettings(port: number, authority: Authority): readonly string[] {
   return [
     `listeners.ssl.default = 127.0.0.1:${port}`,
+    // Hundreds of clients connect at once, also on a busy machine.
+    'handshake_timeout = 60000',
+    'ssl_handshake_timeout = 60000',
     `ssl_options.cacertfile = ${authority.file('ca')}`,
     `ssl_options.certfile = ${authority.file('server')}`,
     `ssl_options.keyfile = ${authority.file('server-key')}`,
