@@ -221,6 +221,7 @@ export const LONG: readonly string[] = [
   'packages/server/src/links/shovel-stream.test.ts',
   'packages/server/src/listeners/held-input.test.ts',
   'packages/server/src/listeners/sockets/proxy-header.test.ts',
+  'packages/server/src/listeners/threads/io-threads.test.ts',
   'packages/server/src/listeners/tls/sliced-encryption.test.ts',
   'packages/server/src/node/load-definitions.test.ts',
   'packages/server/src/node/node-runtime.test.ts',

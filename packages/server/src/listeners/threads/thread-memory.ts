@@ -1,9 +1,9 @@
 /**
  * Charges the data between the main thread and the I/O threads to the memory shares, and sizes the windows that limit it.
  *
- * WINDOW-1 The input that waits for a paused connection is charged to `waitingInput`, and the output that a thread has
+ * THREADMEMORY-1 The input that waits for a paused connection is charged to `waitingInput`, and the output that a thread has
  * not passed to the operating system is charged to `output`.
- * WINDOW-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
+ * THREADMEMORY-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
  * or whose client does not read, then holds little more than it would on the main thread.
  */
 import type { Account, Lease } from '@warren/resources'

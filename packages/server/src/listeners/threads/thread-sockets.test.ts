@@ -168,7 +168,7 @@ test.each(SEEDS)(
   },
 )
 
-test('WINDOW-1, WINDOW-2: blocked publishers and stalled readers are charged, and hold only a small window each', async () => {
+test('THREADMEMORY-1, THREADMEMORY-2: blocked publishers and stalled readers are charged, and hold only a small window each', async () => {
   const random = new SeededRandom(1)
   const link = openLink(random, 1_048_576)
   const { waitingInput, output } = link.node.shares

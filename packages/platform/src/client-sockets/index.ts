@@ -1,0 +1,8 @@
+/** The part of this package that an I/O thread needs. The other modules would cost each thread memory and start time. */
+
+export { TrustedProxies } from '../http/trusted-proxies.ts'
+export { normalAddress, normalIpv6 } from '../sockets/normal-address.ts'
+export { CertificateCopy, type CertificateSnapshot, type ListenerCertificates } from '../tls/certificate-copy.ts'
+export { awaitHello, HandshakeQueue, type HandshakeScheduler } from '../tls/handshake-queue.ts'
+export { namedSuiteFacts, tlsFacts } from '../tls/tls-facts.ts'
+export { acceptedSocket, guardedOptions, guardTls } from '../tls/tls-guard.ts'
