@@ -7,12 +7,14 @@ import type { Endpoints } from '../sockets/proxy-header.ts'
 import { SocketOpener } from '../sockets/socket-opener.ts'
 import { type RelayHost, SocketRelay } from './socket-relay.ts'
 import { type LinkEnd, type LinkHandler, type LinkTiming, ThreadLink } from './thread-link.ts'
-import { ADMISSION, type FromThread, READY, type ThreadListener, type ToThread } from './thread-messages.ts'
+import { ADMISSION, type FromThread, PING, READY, type ThreadListener, type ToThread } from './thread-messages.ts'
 
 /** A connection can exceed its window by one read. The ring joins successive reads. */
 const READ_BYTES = 65_536
 /** Well below the second after which the main thread takes a client for stalled. */
 const PROGRESS_MS = 200
+/** Handshakes pause while the main thread is further behind, because their logins would only outlast the clients' timeouts. */
+const MAIN_LAG_MS_MAX = 5
 
 interface Listener {
   readonly opener: Promise<SocketOpener>
@@ -36,6 +38,8 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
   /** The TLS handshakes that wait. One begins in each iteration, so that established clients are served between them. */
   readonly #tasks = new Fifo<() => void>()
   #isTaskScheduled = false
+  /** When the unanswered `PING` was sent. */
+  #pingAtMs: number | undefined = undefined
   /** The new sockets since the last `READY`. */
   #arrivals = 0
   #isStopping = false
@@ -50,7 +54,11 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
   /** Hot path. A late record finds no connection, because the main thread does not reuse an id soon. */
   take(id: number, kind: number, value: number, start: number, bytes: number): void {
     if (kind === ADMISSION) this.#openings.get(id)?.admitted?.(value === 1)
-    else this.#relays.get(id)?.take(kind, value, start, bytes)
+    else if (kind !== PING) this.#relays.get(id)?.take(kind, value, start, bytes)
+    else {
+      this.#pingAtMs = undefined
+      this.#scheduleTask()
+    }
   }
 
   message(message: ToThread): void {
@@ -167,13 +175,25 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
     this.#isTaskScheduled = true
     setImmediate(() => {
       this.#isTaskScheduled = false
-      this.#tasks.shift()?.()
+      // The answer schedules the task again.
+      if (this.#pingAtMs !== undefined && performance.now() - this.#pingAtMs > MAIN_LAG_MS_MAX) return
+      this.#runTask()
       if (this.#tasks.size > 0) this.#scheduleTask()
       else if (this.#arrivals > 0) {
         this.link.send(0, READY, this.#arrivals)
         this.#arrivals = 0
       }
     })
+  }
+
+  #runTask(): void {
+    const task = this.#tasks.shift()
+    if (task === undefined) return
+    if (this.#pingAtMs === undefined) {
+      this.#pingAtMs = performance.now()
+      this.link.send(0, PING)
+    }
+    task()
   }
 
   /** The broker has stopped, so the remaining sockets have had their last output. */

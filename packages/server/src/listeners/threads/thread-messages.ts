@@ -39,6 +39,8 @@ export const INCOMPLETE = 11
 export const PROGRESS = 12
 /** The thread has time for as many further new sockets as the value says. */
 export const READY = 13
+/** The main thread sends it back, which shows that it has processed the input before it. */
+export const PING = 14
 
 /** Credit is returned in steps of at least this size, so that small messages cause few records. */
 export const CREDIT_BYTES_MIN = 2_048

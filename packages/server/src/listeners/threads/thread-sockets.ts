@@ -12,7 +12,7 @@ import type { SocketFacts } from '../sockets/socket-opener.ts'
 import { type RingHost, RingSocket } from './ring-socket.ts'
 import { type LinkEnd, type LinkHandler, type LinkTiming, ThreadLink } from './thread-link.ts'
 import type { ThreadMemory } from './thread-memory.ts'
-import { ADMISSION, type FromThread, READY, type SocketMessage, type ToThread } from './thread-messages.ts'
+import { ADMISSION, type FromThread, PING, READY, type SocketMessage, type ToThread } from './thread-messages.ts'
 
 /** V8 stores integers below this without an allocation. */
 const ID_LIMIT = 2 ** 30
@@ -89,7 +89,8 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
 
   /** Hot path. */
   take(id: number, kind: number, value: number, start: number, bytes: number): void {
-    if (kind !== READY) this.#entries.get(id)?.socket.take(kind, value, start, bytes)
+    if (kind === PING) this.link.send(0, PING)
+    else if (kind !== READY) this.#entries.get(id)?.socket.take(kind, value, start, bytes)
     else {
       this.backlog -= value
       this.#events.ready()
