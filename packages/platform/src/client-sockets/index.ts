@@ -6,3 +6,4 @@ export { CertificateCopy, type CertificateSnapshot, type ListenerCertificates } 
 export { awaitHello, HandshakeQueue, type HandshakeScheduler } from '../tls/handshake-queue.ts'
 export { namedSuiteFacts, tlsFacts } from '../tls/tls-facts.ts'
 export { acceptedSocket, guardedOptions, guardTls } from '../tls/tls-guard.ts'
+export { WaitingList } from '../tls/waiting-list.ts'

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Scheduler } from '@warren/kernel'
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { NODE_TIMERS } from '../node-clock.ts'
 import { awaitHello, HandshakeQueue } from './handshake-queue.ts'
 
@@ -138,4 +138,16 @@ test('a client that floods its socket is not read while it waits', async () => {
   for (let turn = 0; turn < 100; turn += 1) await nextTurn()
 
   expect(accepted.bytesRead).toBeLessThan(300_000)
+})
+
+test('a client that has gone before its hello was read gets no handshake (TLSQUEUE-1)', async () => {
+  const begin = vi.fn()
+  const queue = new HandshakeQueue(new Scheduler(NODE_TIMERS), begin)
+  const [client, accepted] = await arrived()
+  await new Promise((sent) => client.end('hello', sent))
+
+  awaitHello(accepted, 60_000, { onHello: () => queue.add(accepted), onClose: expect.unreachable })
+  await vi.waitUntil(() => accepted.destroyed || begin.mock.calls.length > 0)
+
+  expect(begin).not.toHaveBeenCalled()
 })

@@ -7,6 +7,8 @@ import type { Socket } from 'node:net'
 import type { Server as TlsServer } from 'node:tls'
 import { type Clock, type Log, type Scheduler, UNITS_PER_MS, WorkSource } from '@warren/kernel'
 import { NODE_CLOCK } from '../node-clock.ts'
+import { HandshakeLimiter, type HandshakeSlot } from './handshake-limiter.ts'
+import { WaitingList } from './waiting-list.ts'
 
 /**
  * Waits for the client's first bytes and leaves them unread. `onClose` means that it disconnected or timed out without
@@ -23,7 +25,8 @@ export function awaitHello(
     socket.off('close', onClose).off('timeout', expire).setTimeout(0)
     socket.pause()
     socket.unshift(chunk)
-    onHello()
+    // TLSQUEUE-1. If the client gave up before this first read, Node.js reads its end only in the next iteration.
+    setImmediate(onHello)
   })
   socket.once('timeout', expire).setTimeout(timeoutMs)
   socket.resume()
@@ -35,27 +38,22 @@ export function awaitHello(
  * are ordinary input, so the node finishes handshakes as fast as it begins them.
  */
 const HANDSHAKE_UNITS = UNITS_PER_MS / 2
-/** Far below the connect timeout of any client library. */
-const OVERLOAD_WAIT_MS = 100
 /** Twice the largest TLS record. A client sends nothing after its hello, so no more is read while it waits. */
 const HELLO_BYTES_MAX = 32_768
 
 export type HandshakeScheduler = Pick<Scheduler, 'defer' | 'charge'>
 
-/** An element of a doubly linked list, because a client can leave from any place. */
 interface Waiting {
   readonly socket: Socket
-  readonly sinceMs: number
   readonly stopWatching: () => void
-  older: Waiting | undefined
-  newer: Waiting | undefined
+  slot: HandshakeSlot | undefined
 }
 
 /**
  * The handshakes of one listener get one share of the node's thread, like a vhost.
  *
  * TLSQUEUE-1 No handshake begins for a client that has closed its socket.
- * TLSQUEUE-2 While the oldest client has waited longer than `OVERLOAD_WAIT_MS`, the newest is served. In the order of
+ * TLSQUEUE-2 While the oldest client has waited longer than a moment, the newest is served. In the order of
  * arrival, each handshake of an overloaded listener would begin just before its client gives up.
  */
 export class HandshakeQueue {
@@ -63,8 +61,8 @@ export class HandshakeQueue {
   readonly #work = new WorkSource('broker', 'TLS handshakes')
   readonly #begin: (socket: Socket) => void
   readonly #clock: Pick<Clock, 'nowMs'>
-  #oldest: Waiting | undefined = undefined
-  #newest: Waiting | undefined = undefined
+  readonly #waiting = new WaitingList<Waiting>()
+  readonly #limiter: HandshakeLimiter
   #isScheduled = false
 
   constructor(
@@ -75,32 +73,37 @@ export class HandshakeQueue {
     this.#scheduler = scheduler
     this.#begin = begin
     this.#clock = clock
+    this.#limiter = new HandshakeLimiter(clock)
   }
 
   /** `socket` is paused, and has unread input. */
   add(socket: Socket): void {
-    const waiting: Waiting = {
-      socket,
-      sinceMs: this.#clock.nowMs(),
-      stopWatching: watchForEnd(socket, () => this.#remove(waiting)),
-      older: this.#newest,
-      newer: undefined,
-    }
-    if (this.#newest === undefined) this.#oldest = waiting
-    else this.#newest.newer = waiting
-    this.#newest = waiting
+    this.#enqueue(this.#watch(socket))
+  }
+
+  /** Like `add`, within the bound of `HandshakeLimiter`. Call the result when the node has accepted or refused the client. */
+  addUntilLogin(socket: Socket, address: string): () => void {
+    const waiting = this.#watch(socket)
+    const slot = this.#limiter.enter(address, () => this.#enqueue(waiting))
+    waiting.slot = slot
+    if (socket.destroyed) slot.closed()
+    else socket.once('close', slot.closed)
+    return slot.answered
+  }
+
+  #watch(socket: Socket): Waiting {
+    const stopWatching = watchForEnd(socket, () => this.#waiting.remove(waiting))
+    const waiting: Waiting = { socket, stopWatching, slot: undefined }
+    return waiting
+  }
+
+  #enqueue(waiting: Waiting): void {
+    this.#waiting.add(waiting, this.#clock.nowMs())
     this.#schedule()
   }
 
-  #remove({ older, newer }: Waiting): void {
-    if (older === undefined) this.#oldest = newer
-    else older.newer = newer
-    if (newer === undefined) this.#newest = older
-    else newer.older = older
-  }
-
   #schedule(): void {
-    if (this.#isScheduled || this.#oldest === undefined) return
+    if (this.#isScheduled || this.#waiting.size === 0) return
     this.#isScheduled = true
     this.#scheduler.defer(this.#work, () => {
       this.#isScheduled = false
@@ -110,13 +113,12 @@ export class HandshakeQueue {
   }
 
   #beginNext(): void {
-    if (this.#oldest === undefined || this.#newest === undefined) return
-    const isOverloaded = this.#clock.nowMs() - this.#oldest.sinceMs > OVERLOAD_WAIT_MS
-    const next = isOverloaded ? this.#newest : this.#oldest
-    this.#remove(next)
+    const next = this.#waiting.takeNext(this.#clock.nowMs())
+    if (next === undefined) return
     next.stopWatching()
     if (next.socket.destroyed) return
     this.#scheduler.charge(HANDSHAKE_UNITS)
+    next.slot?.begun()
     this.#begin(next.socket)
   }
 }

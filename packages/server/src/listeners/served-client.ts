@@ -152,10 +152,10 @@ export class ServedClient implements SocketOwner, ThreadClient {
     const { spec, dependencies } = this.#context
     const transport = new SocketTransport(socket, dependencies, this.#transportFacts(facts), () => {
       this.#settle()
-      this.#ownSocket?.webSocket?.loggedIn()
-      if (this.#framedSocket !== undefined) this.#ringSocket?.loggedIn()
+      this.#loginEnded(true)
       if (spec.resets === true) transport.reset = () => this.#reset()
     })
+    transport.refused = () => this.#loginEnded(false)
     transport.httpCredentials = facts.credentials
     transport.isRelayed = facts.isRelayed === true
     transport.outputProgress = () => this.#ownSocket?.acceptedBytes(transport) ?? this.#ringSocket?.outputProgress ?? 0
@@ -173,6 +173,11 @@ export class ServedClient implements SocketOwner, ThreadClient {
       ...(plugin === undefined ? {} : { plugin }),
       ...(webSocket === undefined ? {} : { isWebSocket: true as const }),
     })
+  }
+
+  #loginEnded(isLoggedIn: boolean): void {
+    this.#ownSocket?.loginEnded(isLoggedIn)
+    this.#ringSocket?.loginEnded(isLoggedIn)
   }
 
   #reset(): void {

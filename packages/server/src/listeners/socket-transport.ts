@@ -53,6 +53,8 @@ export class SocketTransport implements Transport {
   directBytes = 0
   /** If set, it closes the socket in `destroy`. */
   reset: (() => void) | undefined = undefined
+  /** Called when the node closes the connection before a login. */
+  refused: (() => void) | undefined = undefined
   tlsRecords: TlsRecords | undefined = undefined
   /** Set by `allowSlowReading`. */
   readSlowly: Transport['readSlowly'] = undefined
@@ -342,14 +344,19 @@ export class SocketTransport implements Transport {
 
   end(): void {
     this.descriptor = -1
-    this.#isClosedByNode = true
-    this.#releaseClose()
+    this.#closeByNode()
     const end = (): void => {
       if (this.#deferred === undefined) this.#socket.end()
       else this.#deferred.push(end)
     }
     if (this.#fence.isShut) this.#fence.wait(this, end)
     else end()
+  }
+
+  #closeByNode(): void {
+    if (!this.#isLoggedIn) this.refused?.()
+    this.#isClosedByNode = true
+    this.#releaseClose()
   }
 
   recordClosesIn(recorder: CloseRecorder): void {
@@ -363,8 +370,7 @@ export class SocketTransport implements Transport {
 
   destroy(cause: Cause, detail?: string): void {
     this.recordClose(cause, detail)
-    this.#isClosedByNode = true
-    this.#releaseClose()
+    this.#closeByNode()
     if (this.reset === undefined) this.#socket.destroy()
     else this.reset()
   }

@@ -1,20 +1,20 @@
 /** Accepts the connections of a TCP port or a Unix domain socket, counts them, and chooses their thread. */
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net'
-import { present } from '@warren/kernel'
+import { type Cause, present } from '@warren/kernel'
 import type { ListenerSnapshot } from '@warren/operations'
 import { RepeatedLines } from '@warren/platform'
 import type { ListenerDependencies, ListenerSpec } from './listener-spec.ts'
 import { type ListenerContext, ServedClient } from './served-client.ts'
 import type { Endpoints } from './sockets/proxy-header.ts'
 import { countedAddress, type OpenerDependencies, type Refusal, SocketOpener } from './sockets/socket-opener.ts'
-import { WaitingSockets } from './waiting-sockets.ts'
+import { type DropReason, WaitingSockets } from './waiting-sockets.ts'
 
 const READ_BYTES = 262_144
 /** The system caps the accept backlog at `net.core.somaxconn`. */
 const BACKLOG = 65_535
 const AT_LIMIT = 'too many unauthenticated connections'
 
-type Arrival = { readonly socket: Socket; readonly own: Endpoints; readonly client: ServedClient }
+type Arrival = { readonly socket: Socket; readonly own: Endpoints }
 
 export class TcpListener {
   readonly spec: ListenerSpec
@@ -100,7 +100,7 @@ export class TcpListener {
     this.#server.close()
     this.#opener?.close()
     this.#context.io?.threads.onReady.delete(this.#admitWaiting)
-    for (const { socket } of this.#waiting?.takeAll() ?? []) socket.destroy()
+    this.#waiting?.close()
   }
 
   get #openerSettings() {
@@ -119,55 +119,65 @@ export class TcpListener {
 
   #arrive(socket: Socket): void {
     const { broker, preLoginLimiter } = this.#dependencies
-    const { path, address, connections, typeOfService, webSocket } = this.spec
+    const { path, address, typeOfService, webSocket } = this.spec
     const { host = '' } = address
     const own = path === undefined ? endpointsOf(socket) : { peerHost: host, peerPort: 0, host, port: 0 }
     if (own === undefined) {
       socket.destroy() // The client has already disconnected.
       return
     }
-    if (connections !== undefined && connections.open >= connections.max) {
-      socket.destroy()
-      this.#refusedAtLimit(own, `max_connections of ${this.spec.plugin} reached`)
-      return
-    }
     if (typeOfService) this.#setTypeOfService(socket, own, typeOfService)
     // Accepting faster than clients log in would exceed the limits for unauthenticated connections.
     if (preLoginLimiter.isFarBelowLimits) broker.turn.scheduler.turnEnd.extend()
 
-    const arrival = { socket, own, client: new ServedClient(this.#context) }
-    arrival.client.watch(socket)
     // A plain TCP socket can move later, but the state of a WebSocket cannot.
     const isBusyWebSocket = webSocket !== undefined && this.#context.io?.threads.takesPlainSockets === true
-    if (this.#opener === undefined || isBusyWebSocket) this.#awaitThread(arrival)
-    else if (this.#admit(arrival)) this.#opener.open(socket, own, arrival.client)
+    if (this.#opener === undefined || isBusyWebSocket) {
+      this.#awaitThread({ socket, own })
+      return
+    }
+    const client = this.#admit({ socket, own })
+    if (client !== undefined) this.#opener.open(socket, own, client)
   }
 
-  /** Closes the socket and returns false at a limit. The address is not known before the PROXY header. */
-  #admit({ socket, own, client }: Arrival): boolean {
+  /** Counts the client, or closes its socket at a limit. The address is not known before the PROXY header. */
+  #admit({ socket, own }: Arrival): ServedClient | undefined {
+    const { connections, plugin, webSocket } = this.spec
+    if (connections !== undefined && connections.open >= connections.max) {
+      socket.destroy()
+      this.#refusedAtLimit(own, `max_connections of ${plugin} reached`)
+      return undefined
+    }
+    const client = new ServedClient(this.#context)
+    client.watch(socket)
     const isProxied = this.#dependencies.proxyTimeoutMs !== undefined
-    const isAdmitted = client.isReadmitted(own, isProxied ? undefined : countedAddress(own, this.spec.webSocket))
-    if (!isAdmitted) socket.destroy()
-    return isAdmitted
+    if (client.isReadmitted(own, isProxied ? undefined : countedAddress(own, webSocket))) return client
+    socket.destroy()
+    return undefined
   }
 
   #awaitThread(arrival: Arrival): void {
-    this.#waiting ??= new WaitingSockets()
-    const oldest = this.#waiting.add(arrival, performance.now())
-    if (oldest !== undefined) {
-      oldest.socket.destroy()
-      this.#refusedAtLimit(oldest.own, 'too many connections wait for their handshake')
-    }
+    const { tls, webSocket } = this.spec
+    const timeoutMs = tls?.handshakeMs ?? present(webSocket).upgradeTimeoutMs
+    this.#waiting ??= new WaitingSockets(present(this.#context.io).threads.waitingBudget, timeoutMs, this.#dropWaiting)
+    this.#waiting.add(arrival)
     this.#admitWaiting()
+  }
+
+  readonly #dropWaiting = ({ socket, own }: Arrival, reason: DropReason): void => {
+    socket.destroy()
+    if (reason === 'full') this.#refusedAtLimit(own, 'handshake queue full')
+    else if (reason === 'timedOut') this.#refusedAtLimit(own, 'timed out in the handshake queue', 'handshakeTimeout')
   }
 
   readonly #admitWaiting = (): void => {
     const { threads, listener } = present(this.#context.io)
     const waiting = present(this.#waiting)
     while (threads.hasTime || this.#dependencies.preLoginLimiter.isFarBelowLimits) {
-      const arrival = waiting.takeNext(performance.now())
+      const arrival = waiting.takeNext()
       if (arrival === undefined) break
-      if (this.#admit(arrival)) threads.open(listener, arrival.socket, arrival.own, arrival.client)
+      const client = this.#admit(arrival)
+      if (client !== undefined) threads.open(listener, arrival.socket, arrival.own, client)
     }
     // A listener that still waits goes to the end of the set, so that the listeners take turns.
     threads.onReady.delete(this.#admitWaiting)
@@ -186,8 +196,8 @@ export class TcpListener {
     }
   }
 
-  #refusedAtLimit({ peerHost, peerPort }: Endpoints, reason: string): void {
-    this.#refused({ event: 'connection refused', peer: `${peerHost}:${peerPort}`, reason, cause: 'countLimit' })
+  #refusedAtLimit({ peerHost, peerPort }: Endpoints, reason: string, cause: Cause = 'countLimit'): void {
+    this.#refused({ event: 'connection refused', peer: `${peerHost}:${peerPort}`, reason, cause })
   }
 
   readonly #refused = ({ event, peer, reason, cause }: Refusal): void => {

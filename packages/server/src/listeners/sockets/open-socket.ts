@@ -34,6 +34,13 @@ export interface ReadOptions {
   readonly sendTimeoutMs: number | undefined
 }
 
+interface Layers {
+  readonly webSocket?: WebSocketStream
+  readonly rest?: Buffer
+  /** See `TlsClient`. */
+  readonly loginEnded?: (() => void) | undefined
+}
+
 export class OpenSocket {
   /** A TCP or TLS socket. */
   readonly socket: Socket
@@ -41,12 +48,14 @@ export class OpenSocket {
   readonly tlsRecords: TlsRecords | undefined
   /** The input that was read together with the PROXY header. */
   #rest: Buffer | undefined
+  readonly #loginEnded: Layers['loginEnded']
 
-  constructor(socket: Socket, layers: { readonly webSocket?: WebSocketStream; readonly rest?: Buffer } = {}) {
+  constructor(socket: Socket, layers: Layers = {}) {
     this.socket = socket
     this.webSocket = layers.webSocket
     this.tlsRecords = socket instanceof TLSSocket ? new TlsRecords(socket) : undefined
     this.#rest = layers.rest?.length ? layers.rest : undefined
+    this.#loginEnded = layers.loginEnded
   }
 
   /** The protocol's input and output. */
@@ -56,6 +65,12 @@ export class OpenSocket {
 
   get isPlain(): boolean {
     return this.webSocket === undefined && this.tlsRecords === undefined
+  }
+
+  /** The node has accepted the client, or closes its connection before a login. */
+  loginEnded(isLoggedIn: boolean): void {
+    this.#loginEnded?.()
+    if (isLoggedIn) this.webSocket?.loggedIn()
   }
 
   /** The output that the operating system has accepted. */

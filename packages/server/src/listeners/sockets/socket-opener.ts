@@ -12,7 +12,7 @@ import type { WebSocketAcceptor, WebSocketOptions } from '../web-socket/web-sock
 import { OpenSocket } from './open-socket.ts'
 import type { Endpoints } from './proxy-header.ts'
 import { takeProxyHeader } from './proxy-reader.ts'
-import { type ListenerTls, TlsAcceptor } from './tls-acceptor.ts'
+import { type ListenerTls, TlsAcceptor, type TlsClient } from './tls-acceptor.ts'
 
 const NO_BYTES = Buffer.alloc(0)
 
@@ -53,7 +53,7 @@ export interface SocketOwner {
   opened(socket: OpenSocket, facts: SocketFacts): void
 }
 
-type Opening = { readonly endpoints: Endpoints; readonly owner: SocketOwner }
+type Opening = TlsClient & { readonly owner: SocketOwner }
 
 /** The address under which a client counts as unauthenticated. A trusted proxy names its client only in the upgrade. */
 export function countedAddress({ peerHost }: Endpoints, webSocket: WebSocketOptions | undefined): string | undefined {
@@ -116,9 +116,10 @@ export class SocketOpener {
     else this.#tls.accept(accepted, opening, rest)
   }
 
-  #finish(socket: Socket, { endpoints: peer, owner }: Opening, rest: Buffer, tls: TlsFacts | undefined): void {
+  #finish(socket: Socket, opening: Opening, rest: Buffer, tls: TlsFacts | undefined): void {
+    const { endpoints: peer, owner, loginEnded } = opening
     if (this.#webSocket === undefined) {
-      owner.opened(new OpenSocket(socket, { rest }), { endpoints: peer, tls })
+      owner.opened(new OpenSocket(socket, { rest, loginEnded }), { endpoints: peer, tls })
       return
     }
     const proxies = this.#settings.webSocket?.proxies
@@ -131,7 +132,8 @@ export class SocketOpener {
         endpoints = { ...peer, peerHost: proxies.clientOf(peer.peerHost, headers) }
         owner.readmit(endpoints, endpoints.peerHost, done)
       },
-      upgraded: (webSocket, facts) => owner.opened(new OpenSocket(socket, { webSocket }), { endpoints, tls, ...facts }),
+      upgraded: (webSocket, facts) =>
+        owner.opened(new OpenSocket(socket, { webSocket, loginEnded }), { endpoints, tls, ...facts }),
     })
   }
 

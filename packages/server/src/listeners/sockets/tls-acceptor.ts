@@ -32,7 +32,13 @@ interface TlsDependencies {
   readonly onFailure: (peer: string, reason: string, cause: Cause) => void
 }
 
-export class TlsAcceptor<Client extends { readonly endpoints: Endpoints }> {
+export interface TlsClient {
+  readonly endpoints: Endpoints
+  /** Set by `TlsAcceptor`. Call it when the node has accepted or refused the client's login. */
+  loginEnded?: () => void
+}
+
+export class TlsAcceptor<Client extends TlsClient> {
   readonly #server: Server
   readonly #handshakeMs: number
   readonly #log: Pick<Log, 'debug' | 'warn'>
@@ -74,16 +80,19 @@ export class TlsAcceptor<Client extends { readonly endpoints: Endpoints }> {
     this.#clients.set(accepted, client)
     // The socket has no other error listener until its handshake begins, and an unhandled error would end the process.
     accepted.on('error', () => undefined)
+    const onHello = (): void => {
+      client.loginEnded = this.#handshakes.addUntilLogin(accepted, client.endpoints.peerHost)
+    }
     if (rest.length > 0) {
       accepted.unshift(rest)
-      this.#handshakes.add(accepted)
+      onHello()
       return
     }
     const onClose = (): void => {
       const { peerHost, peerPort } = client.endpoints
       this.#log.debug('connection closed before a byte was sent', { address: `${peerHost}:${peerPort}` })
     }
-    awaitHello(accepted, this.#handshakeMs, { onHello: () => this.#handshakes.add(accepted), onClose })
+    awaitHello(accepted, this.#handshakeMs, { onHello, onClose })
   }
 
   /** Handshakes in progress still complete. */

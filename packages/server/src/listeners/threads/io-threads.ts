@@ -10,6 +10,7 @@ import type { Account } from '@warren/resources'
 import type { Endpoints } from '../sockets/proxy-header.ts'
 import type { OpenerSettings, Refusal } from '../sockets/socket-opener.ts'
 import type { ListenerTls } from '../sockets/tls-acceptor.ts'
+import { createWaitingBudget } from '../waiting-sockets.ts'
 import { IoThread } from './io-thread.ts'
 import type { RingSocket } from './ring-socket.ts'
 import { ThreadMemory } from './thread-memory.ts'
@@ -60,6 +61,7 @@ export class IoThreads {
   readonly movesAll: boolean
   /** Called when a thread has time for further new sockets. */
   readonly onReady = new Set<() => void>()
+  readonly waitingBudget = createWaitingBudget()
   readonly #options: IoThreadsOptions
   readonly #memory: ThreadMemory
   readonly #listeners: ListenerOnThreads[] = []

@@ -143,11 +143,8 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
       this.#checkStopped()
     })
     const open = (loaded: SocketOpener): void => {
-      // The client's hello is read in the next iteration, so its handshake is queued before this task runs.
-      setImmediate(() => {
-        this.#arrivals += 1
-        this.#scheduleTask()
-      })
+      // The client's hello is read in the next iteration and queued at its end, so the handshake precedes this task.
+      setImmediate(() => setImmediate(this.#countArrival))
       if (socket.destroyed) return
       loaded.open(socket, own, {
         readmit: (endpoints, address, done) => {
@@ -162,6 +159,11 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
       })
     }
     void opener.then(open)
+  }
+
+  readonly #countArrival = (): void => {
+    this.#arrivals += 1
+    this.#scheduleTask()
   }
 
   #defer(task: () => void): void {

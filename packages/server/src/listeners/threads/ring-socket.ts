@@ -22,7 +22,7 @@ import {
   type FromThread,
   INCOMPLETE,
   LAST_DATA,
-  LOGGED_IN,
+  LOGIN_ENDED,
   PROBE,
   PROGRESS,
   RECALL,
@@ -139,8 +139,8 @@ export class RingSocket {
     if (!this.#input.isEmpty || this.#hasClientEnded || this.#close !== undefined) this.#releaseSoon()
   }
 
-  loggedIn(): void {
-    this.#send(LOGGED_IN)
+  loginEnded(isLoggedIn: boolean): void {
+    this.#send(LOGIN_ENDED, Number(isLoggedIn))
   }
 
   #received(pendingBytes: number, start: number, bytes: number): void {

@@ -19,7 +19,7 @@ import {
   INCOMPLETE,
   INPUT_WINDOW_BYTES_MIN,
   LAST_DATA,
-  LOGGED_IN,
+  LOGIN_ENDED,
   PROBE,
   PROGRESS,
   RECALL,
@@ -116,7 +116,7 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     else if (kind === CREDIT) this.#credited(value)
     else if (kind === END) this.#end()
     else if (kind === DESTROY) this.destroy(value === 1)
-    else if (kind === LOGGED_IN) this.#loggedIn()
+    else if (kind === LOGIN_ENDED) this.#loginEnded(value === 1)
     else if (kind === PROBE) this.#reportSoon()
     else if (kind === RECALL) this.#return()
   }
@@ -148,9 +148,10 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     return this.#inputBytes < (this.#awaitsLogin ? INPUT_WINDOW_BYTES_MIN : Atomics.load(this.#host.inputWindow, 0))
   }
 
-  #loggedIn(): void {
+  #loginEnded(isLoggedIn: boolean): void {
+    this.#open.loginEnded(isLoggedIn)
+    if (!isLoggedIn) return
     this.#awaitsLogin = false
-    this.#open.webSocket?.loggedIn()
     this.#credited(0)
   }
 

@@ -22,7 +22,8 @@ export const END = 4
 // Only to an I/O thread.
 /** The value is 1 for a TCP reset. */
 export const DESTROY = 5
-export const LOGGED_IN = 6
+/** The value is 1 if the client has logged in, and 0 if the node refuses it. */
+export const LOGIN_ENDED = 6
 /** The answer to `readmit`. The value is 1 if the client may continue. */
 export const ADMISSION = 7
 /** Asks for `INCOMPLETE`. */
