@@ -2,7 +2,7 @@
 import type { Config } from '@warren/config'
 
 const MIB = 1024 * 1024
-/** A thread takes about 25 MiB with its rings, which should be a small part of the watermark. */
+/** A thread's heap and rings should be a small part of the watermark. */
 const WATERMARK_BYTES_PER_THREAD = 128 * MIB
 /** A node needs this much for itself and its messages. */
 const RESERVED_WATERMARK_BYTES = 256 * MIB
