@@ -41,7 +41,13 @@ const PROTOCOL_TESTS = [
   'protocols/pairs',
   'streams/stream-protocol',
 ].map((name) => `test/conformance/${name}.test.ts`)
-const THREAD_FILES = ['packages/server/src/listeners/', 'packages/session/src/transport/', 'packages/platform/src/tls/']
+const THREAD_FILES = [
+  ...['listeners', 'application'].map((folder) => `packages/server/src/${folder}/`),
+  ...['amqp', 'amqp10', 'mqtt', 'stomp', 'stream-protocol'].map((name) => `packages/${name}/src/`),
+  'packages/session/src/transport/',
+  'packages/session/src/client-connection.ts',
+  'packages/platform/src/tls/',
+]
 /** With the protocols' tests, these cover what a node with I/O threads does differently. */
 const SOCKET_TESTS = [
   ...['clients', 'external', 'handshakes'].map((name) => `conformance/tls/${name}`),

@@ -145,10 +145,7 @@ export const MEMORY_USES = metrics<NodeSnapshot['memoryUses'][number]>('gauge', 
 
 /** Reported per thread. */
 export const THREADS = metrics<ThreadLoad>('gauge', {
-  thread_load_ratio: [
-    'Part of the last seconds in which the main thread or an I/O thread had work',
-    ({ load }) => load,
-  ],
+  thread_load_ratio: ['Fraction of time the thread was busy in the last 5 to 10 seconds', ({ load }) => load],
 })
 
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {

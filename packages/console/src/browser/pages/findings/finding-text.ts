@@ -230,7 +230,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
       thread !== 'main'
         ? 'Raise io_threads if the machine has idle cores.'
         : ioThreads === 0
-          ? 'Give the node four cores, so that it uses I/O threads, or spread its queues and clients over more nodes.'
+          ? 'The node has no I/O threads. Set io_threads if it has idle cores, or spread its queues and clients over more nodes.'
           : 'Spread its queues and clients over more nodes. The node’s page shows its current workload.',
   }),
   node_stalled: ({ stall_ms: ms, heaviest_vhost: vhost, heaviest_connection: connection }) => {
