@@ -105,6 +105,9 @@ export class OpenConnection implements SessionHost {
   #awaitsTurn = false
   /** GUARD-12. The session is exempt from alarms until it has received its waiting input. */
   #isDraining = false
+  /** GUARD-12. The part of the transport's queue that may still pass, and the alarm for which that was set. */
+  #drainableBytes = 0
+  #drainedAlarm: number | undefined = undefined
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
 
@@ -172,7 +175,7 @@ export class OpenConnection implements SessionHost {
   inputHandled(bytes: number): void {
     const pendingBytes = this.#transport.pendingInputBytes ?? 0
     if (pendingBytes !== this.#transportInput.bytes) this.#chargeTransportInput(pendingBytes)
-    if (this.#isDraining && !this.#mayDrain) this.#setDraining(false)
+    if (this.#isDraining) this.#drained(bytes)
     if (this.session?.isBlocked === true) this.session.holdsPublishes()
     this.#guard.inputHandled(this)
     if (!this.#broker.turn.scheduler.endInput(this.work)) this.#pauseForTurn()
@@ -219,14 +222,25 @@ export class OpenConnection implements SessionHost {
     return true
   }
 
-  /** GUARD-12. Idempotent. */
-  drainWaitingInput(): void {
+  /** GUARD-12. Idempotent. `alarm` has the same value for as long as one alarm lasts. */
+  drainWaitingInput(alarm: number): void {
+    if (alarm !== this.#drainedAlarm) {
+      this.#drainedAlarm = alarm
+      this.#drainableBytes = (this.#transport.queuedInputBytes ?? 0) > 0 ? this.reading.waitingBytes : 0
+    }
     if (this.session?.isExemptFromAlarms === false && this.#mayDrain) this.#setDraining(true)
   }
 
   get #mayDrain(): boolean {
     const { alarms } = this.#broker
-    return this.reading.waitingBytes > 0 && alarms.has('memory') && !alarms.has('disk')
+    const { slowBytes, waitingBytes } = this.reading
+    const hasInput = slowBytes > 0 || (waitingBytes > 0 && this.#drainableBytes > 0)
+    return hasInput && alarms.has('memory') && !alarms.has('disk')
+  }
+
+  #drained(bytes: number): void {
+    this.#drainableBytes -= bytes
+    if (!this.#mayDrain) this.#setDraining(false)
   }
 
   #setDraining(isDraining: boolean): void {

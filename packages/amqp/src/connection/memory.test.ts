@@ -180,6 +180,27 @@ test('a lasting memory alarm lets the waiting input pass, and no further input (
   expect([ready(), await closeText(client)]).toEqual([10, undefined])
 })
 
+test('a lasting memory alarm lets the input that an I/O thread has read ahead pass once (GUARD-12)', async () => {
+  const { cluster, memory, open, ready } = await start()
+  const { broker } = cluster.node()
+  const client = await open()
+  // The thread replaces every message that the connection takes.
+  client.transport.queuedInputBytes = 5 * publishFrames(0).length
+  memory.open().lease('waitingInput').grow(client.transport.queuedInputBytes)
+  broker.setAlarm('memory', true)
+  const pass = async (seconds: number) => {
+    for (let step = 0; step < 2 * seconds; step += 1) {
+      if (!client.transport.isPaused) client.bytes(publishFrames(0))
+      await cluster.pass(500)
+    }
+  }
+
+  await pass(3)
+  expect(ready()).toBe(0)
+  await pass(30)
+  expect(ready(), 'the blocked message and the five that waited').toBe(6)
+})
+
 test.each([
   ["another node's memory alarm", (broker) => (broker.hasOwnMemoryAlarm = () => false)],
   ['a watermark of 0', (broker) => broker.setWatermark(0)],

@@ -137,7 +137,8 @@ class Connection implements ProtocolConnection, DrivenSink, PacketHandler, Clien
   finishBeforeTakeover(abandon: () => void): boolean {
     const { reading, account, isBlocked } = this.#connection
     const isHeld = isBlocked || this.awaitsPredecessor || this.#transport.hasHeldInput === true
-    const wasDelayed = isHeld || reading.isPaused || reading.waitingBytes > 0
+    const isQueued = reading.waitingBytes > 0 || this.#transport.isInputDelayed === true
+    const wasDelayed = isHeld || reading.isPaused || isQueued
     // A half-open connection can have stopped in the middle of a packet.
     const isCutOff = this.#isMidPacket && this.#recentBytes + this.#earlierBytes === 0
     const mayHaveInput = this.#isInBurst || wasDelayed || (this.#intake.pendingBytes > 0 && !isCutOff)

@@ -127,6 +127,19 @@ test('a blocked client that sends more than the socket buffers hold is taken ove
   expect(await second.next()).toMatchObject({ cmd: 'connack', code: 0 })
 })
 
+test('the read-ahead waits for an I/O thread that is behind', async () => {
+  const { world, cluster, subscriber, first } = await start()
+  await cluster.pass(3_000)
+
+  Object.assign(first.transport, { isInputDelayed: true, hasCaughtUp: () => false })
+  world.attempt({ ...GATEWAY, node: 'b' })
+  await cluster.pass(3_000)
+  Object.assign(first.transport, { isInputDelayed: false, hasCaughtUp: () => true })
+  first.send(...readings(3), DISCONNECT)
+
+  expect(await subscriber.messages()).toEqual(texts(3))
+})
+
 test('the read-ahead waits for the input that the fence holds', async () => {
   const { world, cluster, subscriber, first } = await start()
 

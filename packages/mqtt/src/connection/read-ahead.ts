@@ -37,7 +37,7 @@ const FULL_SOCKET_BYTES = 49_152
 
 interface ReadAheadHost {
   readonly timers: Timers
-  readonly transport: Pick<Transport, 'facts' | 'hasIncompleteInput' | 'hasHeldInput'>
+  readonly transport: Pick<Transport, 'facts' | 'hasIncompleteInput' | 'hasHeldInput' | 'hasCaughtUp'>
   /** Nothing else pauses it during the read-ahead. */
   readonly reading: Pick<ClientConnection['reading'], 'waitingBytes' | 'pauseForClose'>
   /** How long the client had been silent before the takeover. */
@@ -79,6 +79,7 @@ export class ReadAhead {
     this.#host = host
     this.#bytesMax = SOCKET_BUFFER_BYTES + host.reading.waitingBytes
     this.#silentRoundsLeft = Math.max(SILENT_ROUNDS_MIN, SILENT_ROUNDS_MAX - Math.floor(host.silentMs / ROUND_MS))
+    host.transport.hasCaughtUp?.() // The first round refers to this call.
     this.#timer = host.timers.after(ROUND_MS, () => this.#nextRound())
   }
 
@@ -116,10 +117,15 @@ export class ReadAhead {
     const host = this.#host
     if (!this.#isPaused || !host.mayWaitInSocket()) this.#rounds += 1
 
-    // A round in which this node does not read says nothing about the client.
-    if (this.#isPaused || host.transport.hasHeldInput === true) this.received(0)
-    else this.#countRound()
-    this.#roundBytes = 0
+    // A round in which this node does not read says nothing about the client. While an I/O thread is behind, the round
+    // continues.
+    if (this.#isPaused || host.transport.hasHeldInput === true) {
+      this.received(0)
+      this.#roundBytes = 0
+    } else if (host.transport.hasCaughtUp?.() ?? true) {
+      this.#countRound()
+      this.#roundBytes = 0
+    }
 
     const hasCaughtUp =
       this.#silentRoundsLeft <= 0 || this.#smallRounds >= SMALL_ROUNDS_MAX || this.#wholeRounds >= WHOLE_ROUNDS_MAX

@@ -1,6 +1,8 @@
 /** The part of this package that an I/O thread needs. The other modules would cost each thread memory and start time. */
 
+export { collectGarbage, IdleHeap } from '../heap/idle-collection.ts'
 export { TrustedProxies } from '../http/trusted-proxies.ts'
+export { hasFreeDescriptors } from '../resources/file-descriptors.ts'
 export { normalAddress, normalIpv6 } from '../sockets/normal-address.ts'
 export { CertificateCopy, type CertificateSnapshot, type ListenerCertificates } from '../tls/certificate-copy.ts'
 export { awaitHello, HandshakeQueue, type HandshakeScheduler } from '../tls/handshake-queue.ts'

@@ -23,15 +23,19 @@ test.each([1024, 4096, 65_536])('of %d descriptors, AMQP and HTTP clients togeth
 const WITHOUT_DESCRIPTORS = `
 import { closeSync, openSync } from 'node:fs'
 import { NodeDisk } from '${import.meta.dirname}/../disk/node-disk.ts'
+import { hasFreeDescriptors } from '${import.meta.dirname}/file-descriptors.ts'
 import { memoryUsage, residentBytes } from '${import.meta.dirname}/process-memory.ts'
 const disk = await NodeDisk.open(process.argv[1])
 residentBytes()
 const taken = []
 try { for (;;) taken.push(openSync('/dev/null')) } catch (error) { if (error.code !== 'EMFILE') throw error }
 const isKnown = residentBytes() > 0 && memoryUsage().rss > 0
+for (const descriptor of taken.splice(0, 2)) closeSync(descriptor)
+const free = [3, 2].map(hasFreeDescriptors)
+taken.push(openSync('/dev/null'), openSync('/dev/null'))
 setTimeout(() => taken.forEach((descriptor) => closeSync(descriptor)), 50)
 await Promise.all([disk.replaceFile('a', Buffer.from('kept')), disk.open('b', 'create').then((file) => file.close()), disk.list()])
-console.log(isKnown, String(await disk.readFile('a')))
+console.log(isKnown, free.join(), String(await disk.readFile('a')))
 `
 
 test('a process without free descriptors goes on, and its disk waits for one', async () => {
@@ -39,5 +43,5 @@ test('a process without free descriptors goes on, and its disk waits for one', a
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const node = [process.execPath, '--input-type=module', '--eval', WITHOUT_DESCRIPTORS, folder]
   const { stdout } = await promisify(execFile)('sh', ['-c', 'ulimit -n 256 && exec "$@"', 'sh', ...node])
-  expect(stdout).toBe('true kept\n')
+  expect(stdout).toBe('true false,true kept\n')
 }, 60_000)

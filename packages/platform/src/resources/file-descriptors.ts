@@ -1,6 +1,7 @@
 /** File descriptors: the number in use, the process's limit, and the share that clients may use. */
 
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { closeSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** For the log, Raft, the other nodes and ctl (RabbitMQ's RESERVED_FOR_OTHERS). */
@@ -40,6 +41,19 @@ const HTTP_SOCKETS_MAX = 1_000
 export function httpSocketsMax(ports: number, limit = descriptorLimit()): number {
   if (limit === 0) return HTTP_SOCKETS_MAX
   return Math.max(1, Math.min(HTTP_SOCKETS_MAX, Math.trunc(((limit - RESERVED) * 0.1) / ports)))
+}
+
+/** Opens and closes that many, because a count is slow or missing on some systems, and cannot be read at the limit. */
+export function hasFreeDescriptors(count: number): boolean {
+  const opened: number[] = []
+  try {
+    while (opened.length < count) opened.push(openSync(devNull, 'r'))
+    return true
+  } catch (error) {
+    return !isOutOfDescriptors(error)
+  } finally {
+    for (const descriptor of opened) closeSync(descriptor)
+  }
 }
 
 export function isOutOfDescriptors(error: unknown): boolean {

@@ -128,6 +128,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         definitions = chargeDefinitions(services, parts.metadata, onStop)
         definitions.isStarting = true
         ioThreads = createIoThreads(options, services.broker)
+        services.resources.threads = ioThreads
         return services
       },
       createListeners: ({ broker }, fence, onStop) =>
@@ -332,6 +333,7 @@ function createIoThreads({ config, limits, log }: ApplicationOptions, broker: Br
     log: log.scope('connection'),
     mainBusyMs,
     hasClients: () => broker.connectionCount > 0,
+    hasMemoryAlarm: () => broker.hasOwnMemoryAlarm(),
     // The failure of a thread is a bug, so it ends the process like any uncaught error.
     onFailure: (error) => {
       throw error

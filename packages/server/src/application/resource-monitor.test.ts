@@ -122,6 +122,28 @@ test('freed memory that the system has taken back is not subtracted from the res
   expect(alarms).toEqual([1, 1, 0])
 })
 
+test("the I/O threads' memory is not taken for fragmentation, and they are asked to collect it", () => {
+  const { memoryUsage } = process
+  const usage = { rss: 200, heapTotal: 20, heapUsed: 10, external: 130, arrayBuffers: 0 }
+  process.memoryUsage = Object.assign(() => usage, { rss: () => usage.rss })
+  let nowMs = 0
+  vi.spyOn(Date, 'now').mockImplementation(() => nowMs)
+  const monitor = new ResourceMonitor({ limits: { ...PLENTY, memoryAbsolute: 350 }, broker: DEAF, stores: NO_MESSAGES })
+  const threads = { usedBytes: 0, collectGarbage: vi.fn() }
+  monitor.threads = threads
+  usage.rss = 400
+  const alarms = [200, 200, 50].map((usedBytes) => {
+    threads.usedBytes = usedBytes
+    nowMs += 3_000
+    void monitor.sample()
+    return monitor.alarms.length
+  })
+  monitor.stop()
+  process.memoryUsage = memoryUsage
+  expect(alarms).toEqual([1, 1, 0])
+  expect(threads.collectGarbage).toHaveBeenCalled()
+})
+
 test('an alarm that only fragmentation causes ends, and returns when the process grows or uses the memory', () => {
   const { memoryUsage } = process
   const usage = { rss: 200, heapTotal: 20, heapUsed: 10, external: 130, arrayBuffers: 0 }

@@ -125,6 +125,8 @@ const KINDS = ['memory', 'disk'] as const
 const NO_OTHERS: OtherNodes = { alarms: () => new Set(), vhostAlarms: () => [], tell: () => {} }
 
 export class ResourceMonitor {
+  /** The node's I/O threads, whose heaps are separate from the main thread's. */
+  threads: { readonly usedBytes: number; collectGarbage(): void } | undefined = undefined
   readonly #limits: ResourceLimits
   readonly #broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
   readonly #timer: Timer
@@ -321,7 +323,11 @@ export class ResourceMonitor {
   }
 
   #inUseBytes(): number {
-    return Math.min(residentBytes(), usedBytes() + this.#runtimeBytes)
+    return Math.min(residentBytes(), this.#usedBytes() + this.#runtimeBytes)
+  }
+
+  #usedBytes(): number {
+    return usedBytes() + (this.threads?.usedBytes ?? 0)
   }
 
   /** Returns the memory that would be left during a start with the present backlog. */
@@ -353,11 +359,11 @@ export class ResourceMonitor {
       this.#fragmentedBytes = 0
       return false
     }
-    this.#usedBytesMax = Math.max(this.#usedBytesMax, usedBytes())
+    this.#usedBytesMax = Math.max(this.#usedBytesMax, this.#usedBytes())
     this.#residentBytesMax = Math.max(this.#residentBytesMax, residentBytes())
     this.#collectGarbage()
     if (this.#isOnlyFragmented(limit)) return false
-    const freedBytes = this.#usedBytesMax - usedBytes()
+    const freedBytes = this.#usedBytesMax - this.#usedBytes()
     // The resident size no longer includes what the system has taken back, so that must not be subtracted twice.
     const neededBytes = Math.min(residentBytes(), this.#residentBytesMax - freedBytes)
     // A freed buffer may never have been resident, so the difference can even be negative. The heap is a lower bound.
@@ -372,7 +378,7 @@ export class ResourceMonitor {
     const resident = residentBytes()
     // The runtime takes most of a very low watermark, and no consumer can free it. Counting it would block for good.
     const isVeryLow = limit >= WATERMARK_BYTES_MIN && limit < WORKING_WATERMARK_BYTES_MIN
-    if (usedBytes() + (isVeryLow ? 0 : this.#runtimeBytes) > limit || resident > limit * FRAGMENTED_FACTOR_MAX)
+    if (this.#usedBytes() + (isVeryLow ? 0 : this.#runtimeBytes) > limit || resident > limit * FRAGMENTED_FACTOR_MAX)
       return false
     const sinceMs = this.#shortSinceMs
     if (sinceMs !== undefined && Date.now() - sinceMs >= FRAGMENTED_AFTER_MS) this.#fragmentedBytes = resident
@@ -384,6 +390,7 @@ export class ResourceMonitor {
    * hours.
    */
   #collectGarbage(): void {
+    this.threads?.collectGarbage()
     if (memoryUsage().arrayBuffers - this.#stores.memoryBytes >= GARBAGE_BYTES_MIN) this.#collectIfDue()
   }
 

@@ -78,6 +78,7 @@ const sharedThreads = new IoThreads({
   account: new NodeMemory(NODE_TIMERS).open(),
   log: SILENT_LOG,
   mainBusyMs: () => 0,
+  hasMemoryAlarm: () => false,
   onFailure: expect.unreachable,
 })
 afterAll(() => sharedThreads.stop())

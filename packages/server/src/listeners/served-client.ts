@@ -11,7 +11,7 @@ import type { ListenerDependencies, ListenerSpec } from './listener-spec.ts'
 import { type ClientSocket, SocketTransport } from './socket-transport.ts'
 import { OpenSocket, type ReadOptions } from './sockets/open-socket.ts'
 import type { Endpoints } from './sockets/proxy-header.ts'
-import { isTransferable, wasTransferred } from './sockets/socket-internals.ts'
+import { isTransferable, TRANSFER_FAILURE, wasTransferred } from './sockets/socket-internals.ts'
 import type { SocketFacts, SocketOwner } from './sockets/socket-opener.ts'
 import { FramedSocket } from './threads/framed-socket.ts'
 import type { IoThreads } from './threads/io-threads.ts'
@@ -129,6 +129,10 @@ export class ServedClient implements SocketOwner, ThreadClient {
     return input.bytes < input.limitBytes
   }
 
+  closing(cause: Cause, detail: string): void {
+    this.#transport?.recordClose(cause, detail)
+  }
+
   closed(error: Error | undefined, cause: Cause | undefined): void {
     this.#leaveLimits()
     this.#framedSocket?.closed()
@@ -220,7 +224,10 @@ export class ServedClient implements SocketOwner, ThreadClient {
     if (!transport.isIdle || !isTransferable(socket)) return
     const { threads, listener } = present(this.#context.io)
     const ringSocket = threads.move(listener, socket, this)
-    if (ringSocket === undefined) return
+    if (ringSocket === undefined) {
+      if (socket.destroyed) this.closing('countLimit', TRANSFER_FAILURE)
+      return
+    }
     this.#busyReads = 0
     transport.replaceSocket(ringSocket)
     this.#useRingSocket(ringSocket, transport)

@@ -22,6 +22,10 @@ export interface ClientSocket {
   readonly isMidFrame?: boolean
   readonly pendingInputBytes?: number
   readonly hasIncompleteInput?: boolean
+  /** These three are for a socket on an I/O thread. See `Transport`. */
+  readonly queuedInputBytes?: number
+  readonly isInputDelayed?: boolean
+  hasCaughtUp?(): boolean
   write(buffer: Buffer, done: () => void): unknown
   /** For a socket on an I/O thread. Returns the bytes that it has accepted. */
   writeNow?(buffer: Buffer, bytes: number): number
@@ -109,6 +113,18 @@ export class SocketTransport implements Transport {
 
   get pendingInputBytes(): number {
     return this.#socket.pendingInputBytes ?? 0
+  }
+
+  get queuedInputBytes(): number {
+    return this.#socket.queuedInputBytes ?? 0
+  }
+
+  get isInputDelayed(): boolean {
+    return this.#socket.isInputDelayed === true
+  }
+
+  hasCaughtUp(): boolean {
+    return this.#socket.hasCaughtUp?.() ?? true
   }
 
   hasIncompleteInput(): boolean {

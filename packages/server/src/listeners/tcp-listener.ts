@@ -58,7 +58,9 @@ export class TcpListener {
   /** Resolves once the port accepts; rejects with the system's error (EADDRINUSE, EACCES, ...). */
   static async listen(spec: ListenerSpec, dependencies: ListenerDependencies): Promise<TcpListener> {
     const listener = new TcpListener(spec, dependencies)
-    if (spec.tls === undefined || listener.#context.io === undefined) await listener.#createOpener()
+    const { threads } = listener.#context.io ?? {}
+    if (spec.tls !== undefined || threads?.movesAll === true) await threads?.start()
+    if (spec.tls === undefined || threads === undefined) await listener.#createOpener()
     await new Promise<void>((resolve, reject) => {
       listener.#server.once('error', reject)
       listener.#server.listen({ ...listenOptions(spec, dependencies.sharesPorts), backlog: BACKLOG }, () => {

@@ -28,7 +28,8 @@
  * GUARD-11 Small messages are always read, so their publishers can keep the transit memory used up indefinitely. While
  * only they exceed it, large messages are therefore read in turns, despite GUARD-8.
  * GUARD-12 Input that was read slowly (READ-3) could keep the alarm of GUARD-4 raised too. It consists of complete
- * messages and is in memory anyway, so it is processed despite that alarm, unless a disk alarm is raised as well.
+ * messages and is in memory anyway, so it is processed despite that alarm, unless a disk alarm is raised as well. So is
+ * the input that an I/O thread has read ahead, but only once in each alarm, because the thread then reads again.
  */
 
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -71,7 +72,7 @@ export interface GuardedConnection {
   readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
-  drainWaitingInput(): void
+  drainWaitingInput(alarm: number): void
   destroy(cause: Cause, detail: string): void
 }
 
@@ -266,7 +267,7 @@ export class MemoryGuard {
 
     const isAlarmLasting = nowMs - this.#lastWithoutAlarmMs >= STALL_MS
     if (isAlarmLasting && account.node.shares.waitingInput.bytes > 0)
-      for (const connection of this.#connections) connection.drainWaitingInput()
+      for (const connection of this.#connections) connection.drainWaitingInput(this.#lastWithoutAlarmMs)
 
     let prolongsAlarm: Culprits | undefined
     if (isAlarmLasting) prolongsAlarm = () => true

@@ -96,8 +96,13 @@ export class Reading implements SlowReader {
   }
 
   /** The memory of the input that was read slowly, and that the protocol has not received yet. */
-  get waitingBytes(): number {
+  get slowBytes(): number {
     return this.#waiting?.bytes ?? 0
+  }
+
+  /** All input that waits in the transport. */
+  get waitingBytes(): number {
+    return this.slowBytes + (this.#transport.queuedInputBytes ?? 0)
   }
 
   /** Idempotent. */
@@ -186,7 +191,7 @@ export class Reading implements SlowReader {
     this.#endStep()
     if (this.#isReleased || this.#transport.readSlowly === undefined) return false
     if ((this.#reasons & REASONS.close) !== 0) return false
-    return this.#isPaused || this.waitingBytes > 0
+    return this.#isPaused || this.slowBytes > 0
   }
 
   /** READ-2. Reads one step from each of a node's waiting connections. */
@@ -215,7 +220,7 @@ export class Reading implements SlowReader {
 
   /** READ-3. Connections that stop at a fair share leave memory for those that begin to wait later. */
   get #hasMemory(): boolean {
-    return this.waitingBytes < WAITING_BYTES_MAX && !this.#account.hasFairShare('waitingInput')
+    return this.slowBytes < WAITING_BYTES_MAX && !this.#account.hasFairShare('waitingInput')
   }
 
   #beginStep(waitingCount: number, shareFilled: () => void): void {

@@ -27,6 +27,8 @@ export interface ClientTransport {
   readonly isRelayed?: boolean
   /** Input that the transport has read and not passed on yet: an incomplete WebSocket message. */
   readonly pendingInputBytes?: number
+  /** Input that an I/O thread had read ahead when the connection paused. It is charged to `waitingInput`. */
+  readonly queuedInputBytes?: number
   /** Called when the client has opened a session and no longer counts as unauthenticated. */
   readonly loggedIn?: () => void
   /** No input follows until `resumeReading`, except for chunks that are already under way. Only `Reading` calls it. */
@@ -52,6 +54,10 @@ export interface Transport extends ClientTransport {
   readonly httpCredentials?: Credentials | undefined
   /** Input has arrived, and waits until the node may serve clients again (FENCE-2). */
   readonly hasHeldInput?: boolean
+  /** Input that has reached the node may be waiting behind that of other connections. */
+  readonly isInputDelayed?: boolean
+  /** Whether the protocol has received the input that had reached the node at an earlier call. Absent means true. */
+  hasCaughtUp?(): boolean
   /** The socket has closed, and `transportClosed` follows after the remaining input. */
   readonly isSocketClosed?: boolean
   /** A part of a TLS record or WebSocket message has arrived. Do not call it during `receive`. */

@@ -16,6 +16,8 @@ export interface SocketEvents {
   received(chunk: Buffer, bytes: number): void
   /** FINISH-1. The input that a failed socket still had. Returns whether more is wanted. */
   receivedAfterFailure(chunk: Buffer, bytes: number): boolean
+  /** The node has begun to close the socket below the protocol. Further input and `closed` follow. */
+  closing(cause: Cause, detail: string): void
   /** Called once. `cause` is set if the node has closed the socket below the protocol. */
   closed(error: Error | undefined, cause: Cause | undefined): void
 }
@@ -89,10 +91,7 @@ export class OpenSocket {
   /** Begins to read. `events` may be called before this returns. */
   read(events: SocketEvents, writer: DirectWriter, { readBuffer, sendTimeoutMs }: ReadOptions): void {
     const { socket, webSocket, tlsRecords } = this
-    let timeoutCause: Cause | undefined
-    const timedOut = (): void => {
-      timeoutCause = 'stalledReader'
-    }
+    const timedOut = (reason: string): void => events.closing('stalledReader', reason)
     if (sendTimeoutMs !== undefined)
       enforceSendTimeout(socket, sendTimeoutMs, () => this.acceptedBytes(writer), timedOut)
 
@@ -100,7 +99,7 @@ export class OpenSocket {
       if (tlsRecords !== undefined) socket.on('data', ({ length }: Buffer) => tlsRecords.decrypted(length))
       webSocket.listen(
         (chunk) => events.received(chunk, chunk.length),
-        (error, cause) => events.closed(error, timeoutCause ?? cause),
+        (error, cause) => events.closed(error, cause),
       )
       return
     }
@@ -110,7 +109,7 @@ export class OpenSocket {
       failure = error
     })
     socket.on('close', () => {
-      if (!wasTransferred(socket)) events.closed(failure, timeoutCause)
+      if (!wasTransferred(socket)) events.closed(failure, undefined)
     })
     this.#readBytes(events, writer, readBuffer)
   }

@@ -7,6 +7,7 @@ import { connect as connectTls, createServer as createTlsServer } from 'node:tls
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
 import { Authority } from '@warren/testkit/certificates'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { SLICE_BYTES } from '../tls/sliced-encryption.ts'
 import {
   CAN_TRANSFER_SOCKETS,
   copiesDuringWrite,
@@ -63,7 +64,7 @@ describe.skipIf(process.platform === 'win32')('a TCP socket', () => {
     const { socket } = await openPair()
     socket.write(Buffer.alloc(64 * 1024 * 1024))
     expect(isTransferable(socket)).toBe(false)
-    expect(copiesDuringWrite(socket)).toBe(false)
+    expect(copiesDuringWrite(socket, SLICE_BYTES)).toBe(false)
   })
 })
 
@@ -80,10 +81,11 @@ test('an idle TLS socket has encrypted its bytes when `write` returns, also if t
   const sent = randomBytes(16 * 1024 * 1024)
   const shared = Buffer.from(new SharedArrayBuffer(sent.length)).fill(sent)
 
-  expect(copiesDuringWrite(socket)).toBe(true)
+  expect(copiesDuringWrite(socket, SLICE_BYTES)).toBe(true)
+  expect(copiesDuringWrite(socket, SLICE_BYTES + 1), 'the node would encrypt a second slice later').toBe(false)
   socket.write(shared)
   shared.fill(0)
-  expect(copiesDuringWrite(socket), 'a further write would wait in the stream').toBe(false)
+  expect(copiesDuringWrite(socket, SLICE_BYTES), 'a further write would wait in the stream').toBe(false)
   socket.end()
 
   expect((await buffer(client)).equals(sent)).toBe(true)

@@ -2,6 +2,14 @@
 import { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { MessagePort } from 'node:worker_threads'
+import { hasFreeDescriptors } from '@warren/platform/client-sockets'
+import { SLICE_BYTES } from '../tls/sliced-encryption.ts'
+
+/** A transfer needs one. The others are for a transfer back, and for the threads that open files or sockets meanwhile. */
+const TRANSFER_DESCRIPTORS = 8
+/** Why a socket has closed if `transferSocket` returns false. */
+export const TRANSFER_FAILURE =
+  'no free file descriptor to pass the socket to another thread; raise the limit on open files'
 
 const transferred = new WeakSet<Socket>()
 
@@ -19,6 +27,11 @@ export function descriptorOf(socket: Socket): number {
 /** Whether a TCP socket is open in both directions, and Node.js holds none of its input or output. */
 export function isTransferable(socket: Socket): boolean {
   return socket.readyState === 'open' && socket.readableLength === 0 && socket.writableLength === 0
+}
+
+/** A failed transfer closes the socket, so an established client's socket stays where it is unless this is true. */
+export function hasDescriptorsForTransfer(): boolean {
+  return hasFreeDescriptors(TRANSFER_DESCRIPTORS)
 }
 
 /**
@@ -48,7 +61,8 @@ export function wasTransferred(socket: Socket): boolean {
   return transferred.has(socket)
 }
 
-/** An idle TLS socket encrypts during `write`, so the caller may reuse the bytes at once. */
-export function copiesDuringWrite(socket: Socket): boolean {
-  return socket instanceof TLSSocket && socket.writableLength === 0 && socket.writableCorked === 0
+/** An idle TLS socket encrypts one slice during `write`, so the caller may reuse the bytes at once. */
+export function copiesDuringWrite(socket: Socket, bytes: number): boolean {
+  const isIdle = socket.writableLength === 0 && socket.writableCorked === 0
+  return socket instanceof TLSSocket && isIdle && bytes <= SLICE_BYTES
 }

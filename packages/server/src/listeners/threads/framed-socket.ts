@@ -12,6 +12,7 @@ export class FramedSocket {
   constructor(socket: RingSocket, options: FramingOptions) {
     const nothing = (): void => undefined
     this.#socket = socket
+    socket.isWebSocket = true
     this.#framer = new MessageFramer(
       { write: (buffer, done = nothing) => socket.write(buffer, done), cork: nothing, uncork: nothing },
       options,
@@ -32,6 +33,18 @@ export class FramedSocket {
 
   get hasIncompleteInput(): boolean {
     return this.#socket.hasIncompleteInput
+  }
+
+  get queuedInputBytes(): number {
+    return this.#socket.queuedInputBytes
+  }
+
+  get isInputDelayed(): boolean {
+    return this.#socket.isInputDelayed
+  }
+
+  hasCaughtUp(): boolean {
+    return this.#socket.hasCaughtUp()
   }
 
   write(buffer: Buffer, done: () => void): void {

@@ -8,36 +8,51 @@ import { type ThreadEvents, ThreadSockets } from './thread-sockets.ts'
 const PROGRAM = new URL(import.meta.url.endsWith('.ts') ? './io-worker.ts' : '../io-worker.js', import.meta.url)
 /** A thread closes its sockets in milliseconds. This covers one that has to finish its start on a busy machine. */
 const STOP_MS = 5_000
+/** The rings, the stack and the runtime's own memory, which V8 does not report. */
+const RUNTIME_BYTES = 8 * 1024 * 1024
 
 export interface WorkerSettings {
   readonly end: LinkEnd
   readonly inputWindow: Int32Array
   /** One number, which only the thread writes: the time for which it has waited for the main thread. */
   readonly blockedMs: Float64Array
+  /** Likewise: see `ThreadHeap`. */
+  readonly heapBytes: Float64Array
 }
 
 export class IoThread {
   readonly sockets: ThreadSockets
-  /** The thread has loaded its program. */
-  isStarted = false
+  /** Resolves when the thread has loaded its program, or with the reason why it could not. */
+  readonly started: Promise<Error | undefined>
   readonly #worker: Worker
   readonly #blockedMs = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
+  readonly #heapBytes = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
   readonly #exited: Promise<void>
+  #isStarted = false
   #isStopping = false
 
+  /** `onFailure` is only for a thread that has started. Throws if the system refuses a further thread. */
   constructor(name: string, memory: ThreadMemory, events: ThreadEvents, onFailure: (error: Error) => void) {
     const [own, end] = createLinkEnds()
+    const start = Promise.withResolvers<Error | undefined>()
+    this.started = start.promise
     // Records are published when the current callback has returned, which is usually the end of a turn.
     this.sockets = new ThreadSockets(own, { later: process.nextTick }, memory, {
       ready: events.ready,
       message: (message) => {
-        if (message.kind === 'started') this.isStarted = true
-        else events.message(message)
+        if (message.kind !== 'started') return events.message(message)
+        this.#isStarted = true
+        start.resolve(undefined)
       },
     })
     this.#worker = new Worker(PROGRAM, {
       name,
-      workerData: { end, inputWindow: memory.inputWindow, blockedMs: this.#blockedMs } satisfies WorkerSettings,
+      workerData: {
+        end,
+        inputWindow: memory.inputWindow,
+        blockedMs: this.#blockedMs,
+        heapBytes: this.#heapBytes,
+      } satisfies WorkerSettings,
       transferList: [end.port],
       // The modules that the process preloads, also through NODE_OPTIONS, are not meant for this thread.
       execArgv: [],
@@ -51,6 +66,10 @@ export class IoThread {
       this.#worker.once('exit', (code) => {
         this.sockets.close()
         resolve()
+        if (!this.#isStarted) {
+          start.resolve(failure instanceof Error ? failure : new Error(`exit code ${code}`))
+          return
+        }
         if (this.#isStopping && failure === undefined) return
         const reason = failure instanceof Error ? (failure.stack ?? failure.message) : `exit code ${code}`
         onFailure(new Error(`I/O thread ${name} failed: ${reason}`, { cause: failure }))
@@ -62,6 +81,11 @@ export class IoThread {
   /** The time for which the thread has worked since its start. */
   get busyMs(): number {
     return this.#worker.performance.eventLoopUtilization().active - (this.#blockedMs[0] ?? 0)
+  }
+
+  /** The thread's memory, as of the last second. */
+  get usedBytes(): number {
+    return RUNTIME_BYTES + (this.#heapBytes[0] ?? 0)
   }
 
   /** The thread first carries out the writes and closes that it has been sent. */

@@ -1,19 +1,43 @@
 /** A listener with real I/O threads and sockets. `held-input.test.ts` has the cases about input that waits. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, readFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
+import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls } from 'node:tls'
 import { Scheduler, SILENT_LOG } from '@warren/kernel'
 import { CertificateReloader, NODE_TIMERS } from '@warren/platform'
 import { NodeMemory } from '@warren/resources'
 import { Authority } from '@warren/testkit/certificates'
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { WebSocket } from 'ws'
 import { PreLoginLimiter } from '../pre-login-limiter.ts'
 import { TcpListener } from '../tcp-listener.ts'
 import { IoThreads } from './io-threads.ts'
+import { RingSocket } from './ring-socket.ts'
+
+/** These faults reach only the main thread. */
+const faults = vi.hoisted(() => ({ start: false, descriptors: false, transfer: false }))
+vi.mock('node:worker_threads', async (original) => {
+  const module = await original()
+  class Worker extends module.Worker {
+    constructor(program, options) {
+      super(faults.start ? 'throw new Error("EMFILE")' : program, { ...options, eval: faults.start })
+    }
+  }
+  return { ...module, Worker }
+})
+vi.mock('../sockets/socket-internals.ts', async (original) => {
+  const module = await original()
+  return {
+    ...module,
+    hasDescriptorsForTransfer: () => !faults.descriptors && module.hasDescriptorsForTransfer(),
+    transferSocket: (port, message) =>
+      faults.transfer ? !message.socket.destroy() : module.transferSocket(port, message),
+  }
+})
+afterEach(() => void Object.assign(faults, { start: false, descriptors: false, transfer: false }))
 
 const MIB = 1024 * 1024
 const authority = new Authority()
@@ -21,17 +45,27 @@ for (const name of ['first', 'second', 'default', 'host']) authority.issue(name)
 const ca = readFileSync(authority.file('ca'))
 afterAll(() => authority.remove())
 
+const WEB_SOCKET = {
+  ...{ path: '/', subprotocols: [], request: {}, idleMs: 0, upgradeTimeoutMs: 60_000, loginBytesMax: 1024 },
+  frameLength: (output, start) => output.readUInt32BE(start),
+}
+
 const until = (condition) => vi.waitUntil(condition, { timeout: 60_000, interval: 5 })
 
 function install(source, target) {
   for (const suffix of ['', '-key']) copyFileSync(authority.file(source + suffix), authority.file(target + suffix))
 }
 
-function openTls() {
+function openTls(more = {}) {
   for (const target of ['default', 'host']) install('first', target)
   const filesOf = (name) => ({ certFile: authority.file(name), keyFile: authority.file(`${name}-key`) })
   const config = { ...filesOf('default'), minVersion: 'TLSv1.2', hosts: new Map([['mq.example.org', filesOf('host')]]) }
-  const keeper = new CertificateReloader({ purpose: 'test listener', log: SILENT_LOG, config, pollMs: 20 })
+  const keeper = new CertificateReloader({
+    purpose: 'test listener',
+    log: SILENT_LOG,
+    config: { ...config, ...more },
+    pollMs: 20,
+  })
   onTestFinished(() => keeper.close())
   return { keeper, handshakeMs: 60_000, userName: { from: 'distinguishedName', type: 'dns', index: 0 } }
 }
@@ -42,8 +76,11 @@ async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {
   const main = { isBusy: false, busyMs: 0 }
   const onFailure = vi.fn()
   const mainBusyMs = () => (main.busyMs += main.isBusy ? 1e9 : 0)
-  const options = { count, movesAll, account: memory.open(), log: SILENT_LOG, hasClients: () => true }
-  const threads = new IoThreads({ ...options, mainBusyMs, onFailure })
+  const warnings = []
+  const log = { ...SILENT_LOG, warn: (text, { reason }) => warnings.push(`${text}: ${reason}`) }
+  const options = { count, movesAll, account: memory.open(), log, hasClients: () => true }
+  const threads = new IoThreads({ ...options, hasMemoryAlarm: () => false, mainBusyMs, onFailure })
+  onTestFinished(() => threads.stop())
   const clients = []
   const accept = (transport) => {
     const client = { transport, closes: [], causes: [] }
@@ -71,12 +108,9 @@ async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {
       threads,
     },
   )
-  onTestFinished(async () => {
-    listener.close()
-    await threads.stop()
-  })
+  onTestFinished(() => listener.close())
   const onThreads = () => threads.facts().reduce((sum, { connections }) => sum + connections, 0)
-  return { port: listener.port, threads, clients, refusals, main, memory, onFailure, onThreads }
+  return { port: listener.port, threads, clients, refusals, main, memory, onFailure, onThreads, warnings }
 }
 
 function track(socket) {
@@ -205,9 +239,7 @@ test('a thread that fails is reported with its error, and its connections close'
 })
 
 test('a WebSocket message that is larger than the window stays whole, although the client pings meanwhile', async () => {
-  const frameLength = (output, start) => output.readUInt32BE(start)
-  const webSocket = { path: '/', subprotocols: [], request: {}, idleMs: 0, upgradeTimeoutMs: 60_000, frameLength }
-  const { port, onThreads } = await listen({ webSocket: { ...webSocket, loginBytesMax: 1024 } })
+  const { port, onThreads } = await listen({ webSocket: WEB_SOCKET })
   const client = new WebSocket(`ws://127.0.0.1:${port}/`)
   onTestFinished(() => client.terminate())
   await once(client, 'open')
@@ -227,3 +259,160 @@ test('a WebSocket message that is larger than the window stays whole, although t
   client.close(4000)
   expect((await once(client, 'close'))[0], "the answer repeats the client's code").toBe(4000)
 }, 120_000)
+
+function frameOf(bytes) {
+  const frame = Buffer.alloc(bytes)
+  frame.writeUInt32BE(bytes)
+  return frame
+}
+
+/** The node has more output for the client than the socket buffers hold, and the client does not read it yet. */
+async function openBackloggedWebSocket() {
+  const { port, clients } = await listen({ webSocket: { ...WEB_SOCKET, messageBytesMax: 100 } })
+  const client = new WebSocket(`ws://127.0.0.1:${port}/`)
+  onTestFinished(() => client.terminate())
+  await once(client, 'open')
+  await until(() => clients.length > 0)
+  const [served] = clients
+  client.pause()
+  served.transport.write(frameOf(32 * MIB), () => {})
+  return { client, served }
+}
+
+test.each([
+  ['its close', (client) => client.close(4000), 4000, undefined],
+  ['a message that is too large', (client) => client.send(frameOf(200)), 1009, 'messageTooLarge'],
+])('a WebSocket with a backlog gets the right close code after %s', async (_, act, code, cause) => {
+  const { client, served } = await openBackloggedWebSocket()
+  const end = vi.spyOn(RingSocket.prototype, 'end')
+  onTestFinished(() => end.mockRestore())
+  act(client)
+  await until(() => end.mock.calls.length > 0)
+  expect(served.causes[0]).toBe(cause)
+
+  const done = vi.fn()
+  served.transport.write(frameOf(8), done)
+  client.resume()
+
+  expect((await once(client, 'close'))[0]).toBe(code)
+  await until(() => served.closes.length > 0)
+  expect(done).toHaveBeenCalledOnce()
+})
+
+test('THREADMEMORY-3: the bursts of blocked publishers stay with the operating system', async () => {
+  const { port, clients, memory } = await listen({ tls: openTls() })
+  const sockets = []
+  for (let i = 0; i < 20; i += 1) sockets.push(await connectSecurely(port))
+  await until(() => clients.length === 20)
+  const stopReading = vi.spyOn(RingSocket.prototype, 'stopReading')
+  onTestFinished(() => stopReading.mockRestore())
+  const caughtUp = async () => {
+    for (const { transport } of clients) await until(() => transport.hasCaughtUp())
+  }
+  for (const { transport } of clients) transport.pauseReading()
+  await until(() => stopReading.mock.calls.length === 20)
+  await caughtUp()
+
+  const burst = randomBytes(MIB)
+  for (const socket of sockets) socket.end(burst)
+  for (let i = 0; i < 2; i += 1) await caughtUp()
+  expect(memory.shares.waitingInput.bytes).toBe(0)
+
+  for (const { transport } of clients) transport.resumeReading()
+  for (const echoed of await Promise.all(sockets.map((socket) => buffer(socket))))
+    expect(echoed.equals(burst)).toBe(true)
+})
+
+test('threads that cannot start leave a busy node its plain clients', async () => {
+  const { port, main, warnings, onFailure, threads } = await listen({}, { movesAll: false, count: 2 })
+  const socket = track(connect(port, '127.0.0.1'))
+  faults.start = true
+  main.isBusy = true
+  await until(() => warnings.length > 0)
+
+  expect(warnings).toEqual([expect.stringMatching(/^connections stay on the main thread: .*did not start \(EMFILE\)/)])
+  expect(onFailure).not.toHaveBeenCalled()
+  await echo(socket)
+
+  faults.start = false
+  await threads.start()
+  await until(() => threads.usedBytes > 0)
+})
+
+test('a TLS listener does not open if the threads cannot start', async () => {
+  faults.start = true
+  await expect(listen({ tls: openTls() })).rejects.toThrow(/did not start \(EMFILE\).*io_threads = 0/)
+})
+
+test('a client stays on the main thread while file descriptors are scarce', async () => {
+  const { port, warnings, onThreads } = await listen()
+  faults.descriptors = true
+  const socket = track(connect(port, '127.0.0.1'))
+  for (let i = 0; i < 20; i += 1) await echo(socket)
+  expect(warnings).toEqual(['connections stay on their threads: too few free file descriptors'])
+  expect(onThreads()).toBe(0)
+})
+
+test('a move that fails anyway has a cause, and no further client moves', async () => {
+  const { port, clients, warnings } = await listen()
+  faults.transfer = true
+  track(connect(port, '127.0.0.1')).write('first')
+  await until(() => clients[0]?.closes.length > 0)
+  expect(clients[0].causes).toEqual(['countLimit'])
+
+  const other = track(connect(port, '127.0.0.1'))
+  for (let i = 0; i < 20; i += 1) await echo(other)
+  expect(warnings).toEqual([expect.stringMatching(/^connection closed: no free file descriptor/)])
+})
+
+test('a new TLS socket that cannot be transferred is recorded as refused', async () => {
+  const { port, refusals } = await listen({ tls: openTls() })
+  faults.transfer = true
+  track(connect(port, '127.0.0.1'))
+  await until(() => refusals.length > 0)
+  expect(refusals[0]).toMatchObject({ cause: 'countLimit', detail: expect.stringMatching(/file descriptor/) })
+})
+
+test("the threads' memory follows their buffers, and falls when the node asks for a collection", async () => {
+  const { port, threads } = await listen({ webSocket: { ...WEB_SOCKET, messageBytesMax: 64 * MIB } })
+  const idleBytes = threads.usedBytes
+  const client = new WebSocket(`ws://127.0.0.1:${port}/`)
+  await once(client, 'open')
+  client.send(frameOf(8))
+  await once(client, 'message')
+  client.send(Buffer.alloc(48 * MIB), { fin: false })
+  await until(() => threads.usedBytes > idleBytes + 48 * MIB)
+
+  const peakBytes = threads.usedBytes
+  client.terminate()
+  await until(() => {
+    threads.collectGarbage()
+    return threads.usedBytes < peakBytes - 40 * MIB
+  })
+}, 120_000)
+
+test('a thread refuses a client certificate once it has been revoked', async () => {
+  const settings = ['[ca]', 'default_ca = own', '[own]', 'database = index.txt', 'default_md = sha256']
+  writeFileSync(join(authority.folder, 'authority.conf'), settings.join('\n'))
+  writeFileSync(join(authority.folder, 'index.txt'), '')
+  const runCa = (...args) =>
+    authority.openssl('ca', '-config', 'authority.conf', '-cert', 'ca.pem', '-keyfile', 'ca-key.pem', ...args)
+  const writeList = () => runCa('-gencrl', '-crldays', '30', '-out', 'list.pem')
+  writeList()
+  const rules = { asksCertificate: true, needsCertificate: true, depth: 10, caCertFile: authority.file('ca') }
+  const { port, refusals } = await listen({ tls: openTls({ ...rules, revocationLists: [authority.file('list')] }) })
+  const connectAs = (name) =>
+    connectSecurely(port, {
+      cert: readFileSync(authority.file(name)),
+      key: readFileSync(authority.file(`${name}-key`)),
+      maxVersion: 'TLSv1.2',
+    })
+  await echo(await connectAs('second'))
+
+  runCa('-revoke', 'second.pem')
+  writeList()
+  await until(() => connectAs('second').then((socket) => !socket.destroy(), Boolean))
+
+  await until(() => refusals.some(({ cause, detail }) => cause === 'authenticationFailed' && /revoked/.test(detail)))
+  await echo(await connectAs('first'))
+})

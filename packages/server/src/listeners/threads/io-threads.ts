@@ -6,8 +6,10 @@ import { randomBytes } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { assertNever, type Log, present, type Timer } from '@warren/kernel'
 import { type CertificateReloader, everySharedTick } from '@warren/platform'
+import { hasFreeDescriptors } from '@warren/platform/client-sockets'
 import type { Account } from '@warren/resources'
 import type { Endpoints } from '../sockets/proxy-header.ts'
+import { hasDescriptorsForTransfer, TRANSFER_FAILURE } from '../sockets/socket-internals.ts'
 import type { OpenerSettings, Refusal } from '../sockets/socket-opener.ts'
 import type { ListenerTls } from '../sockets/tls-acceptor.ts'
 import { createWaitingBudget } from '../waiting-sockets.ts'
@@ -28,6 +30,10 @@ const RECALLS_PER_SAMPLE = 100
 /** Enough for a thread to have work until the main thread's next turn. */
 const BACKLOG_MAX = 8
 const TICKET_KEY_BYTES = 48
+/** After a lack of file descriptors or a failed start, plain sockets stay where they are for this long. */
+const RETRY_MS = 30_000
+/** Each thread needs some for its event loop, and opens its modules. */
+const START_DESCRIPTORS_PER_THREAD = 16
 
 export interface IoThreadsOptions {
   readonly count: number
@@ -39,6 +45,7 @@ export interface IoThreadsOptions {
   readonly mainBusyMs: () => number
   /** A node that is busy without clients, as during its recovery, starts no thread. */
   readonly hasClients: () => boolean
+  readonly hasMemoryAlarm: () => boolean
   /** A thread has ended by itself, and its sockets are closed. */
   readonly onFailure: (error: Error) => void
 }
@@ -68,7 +75,11 @@ export class IoThreads {
   readonly #numbers = new Map<object, number>()
   readonly #unsubscribes: (() => void)[] = []
   readonly #timer: Timer
-  #threads: readonly IoThread[] = []
+  #threads: IoThread[] = []
+  /** Set from the beginning of a start, unless that fails. */
+  #start: Promise<void> | undefined = undefined
+  #isRunning = false
+  #retryAtMs = 0
   #sampled: { readonly atMs: number; readonly busyMs: number }
   #quietSamples = 0
   #isStopped = false
@@ -79,13 +90,32 @@ export class IoThreads {
     this.#memory = new ThreadMemory(options.account)
     this.#sampled = { atMs: performance.now(), busyMs: options.mainBusyMs() }
     this.#timer = everySharedTick(SAMPLE_MS, () => this.#sample())
-    if (this.movesAll) this.#start()
-    this.takesPlainSockets = this.movesAll
   }
 
   /** Whether a thread would begin the handshake of a further socket soon. */
   get hasTime(): boolean {
     return this.#threads.some(({ sockets }) => sockets.backlog < BACKLOG_MAX)
+  }
+
+  /** The memory that `process.memoryUsage` omits from the heap and the buffers. */
+  get usedBytes(): number {
+    return this.#threads.reduce((sum, thread) => sum + thread.usedBytes, 0)
+  }
+
+  /** Each thread decides whether a collection is due. */
+  collectGarbage(): void {
+    if (this.#isRunning) for (const { sockets } of this.#threads) sockets.link.post({ kind: 'collect' })
+  }
+
+  /** Idempotent. Rejects with a text for the operator, and may then be called again. */
+  start(): Promise<void> {
+    this.#start ??= this.#startAll().catch((error: unknown) => {
+      this.#start = undefined
+      const reason = error instanceof Error ? error.message : String(error)
+      const advice = 'raise the limits on open files and processes, or set io_threads = 0'
+      throw new Error(`the I/O threads did not start (${reason}); ${advice}`, { cause: error })
+    })
+    return this.#start
   }
 
   /** One entry for each configured thread, also before the threads have started. */
@@ -100,7 +130,6 @@ export class IoThreads {
   register(row: object, listener: ListenerOnThreads): number {
     const known = this.#numbers.get(row)
     if (known !== undefined) return known
-    if (listener.tls !== undefined) this.#start()
     const number = this.#listeners.push(listener) - 1
     this.#numbers.set(row, number)
     this.#announce(number)
@@ -108,6 +137,8 @@ export class IoThreads {
     const { keeper } = listener.tls ?? {}
     const renew = (renewed: CertificateReloader): void => {
       const certificates = sharedCertificates(renewed)
+      // Threads that start later get the renewed certificates with the listener.
+      if (!this.#isRunning) return
       for (const { sockets } of this.#threads) sockets.link.post({ kind: 'renewed', listener: number, certificates })
     }
     if (keeper !== undefined) this.#unsubscribes.push(keeper.onAnyRenewed(() => renew(keeper)))
@@ -119,13 +150,15 @@ export class IoThreads {
     this.#leastUsed().sockets.open(listener, socket, endpoints, client)
   }
 
-  /** See `ThreadSockets.move`. */
+  /** See `ThreadSockets.move`. Also returns undefined, and leaves the socket open, if file descriptors are scarce. */
   move(listener: number, socket: Socket, client: ThreadClient): RingSocket | undefined {
+    if (!this.#mayTransfer()) return undefined
     return this.#leastUsed().sockets.move(listener, socket, client)
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true
+    this.#isRunning = false
     this.takesPlainSockets = false
     this.#timer.cancel()
     for (const unsubscribe of this.#unsubscribes) unsubscribe()
@@ -140,8 +173,8 @@ export class IoThreads {
     return this.#threads.reduce((best, next) => (rank(next) < rank(best) ? next : best))
   }
 
-  #start(): void {
-    if (this.#threads.length > 0 || this.#isStopped) return
+  async #startAll(): Promise<void> {
+    if (this.#isStopped) return
     const { count, log, onFailure } = this.#options
     const events = {
       message: (message: Exclude<FromThread, SocketMessage>) => this.#received(message),
@@ -149,16 +182,37 @@ export class IoThreads {
         for (const callback of [...this.onReady]) if (this.hasTime) callback()
       },
     }
-    this.#threads = Array.from(
-      { length: count },
-      (_, i) => new IoThread(`io-${i + 1}`, this.#memory, events, onFailure),
-    )
+    try {
+      if (!hasFreeDescriptors(count * START_DESCRIPTORS_PER_THREAD)) throw new Error('too few free file descriptors')
+      for (let i = 1; i <= count; i += 1) this.#threads.push(new IoThread(`io-${i}`, this.#memory, events, onFailure))
+      const failure = (await Promise.all(this.#threads.map(({ started }) => started))).find(Boolean)
+      if (failure !== undefined) throw failure
+    } catch (error) {
+      await Promise.all(this.#threads.map((thread) => thread.stop()))
+      this.#threads = []
+      throw error
+    }
+    if (this.#isStopped) return
+    this.#isRunning = true
+    this.takesPlainSockets = this.movesAll
     for (const number of this.#listeners.keys()) this.#announce(number)
     log.info('I/O threads started', { count })
   }
 
+  #mayTransfer(): boolean {
+    if (hasDescriptorsForTransfer()) return true
+    this.#suspendMoves('connections stay on their threads', 'too few free file descriptors')
+    return false
+  }
+
+  #suspendMoves(event: string, reason: string): void {
+    this.takesPlainSockets = false
+    this.#retryAtMs = performance.now() + RETRY_MS
+    this.#options.log.warn(event, { reason })
+  }
+
   #announce(listener: number): void {
-    if (this.#threads.length === 0) return
+    if (!this.#isRunning) return
     const settings = settingsOf(present(this.#listeners[listener]))
     for (const { sockets } of this.#threads) sockets.link.post({ kind: 'listener', listener, settings })
   }
@@ -167,6 +221,9 @@ export class IoThreads {
     switch (message.kind) {
       case 'started':
         return
+      case 'transferFailed':
+        this.#suspendMoves('connection closed', TRANSFER_FAILURE)
+        break
       case 'log':
         this.#options.log[message.level](message.text, message.fields)
         break
@@ -186,15 +243,17 @@ export class IoThreads {
     const now = { atMs: performance.now(), busyMs: this.#options.mainBusyMs() }
     const load = (now.busyMs - before.busyMs) / (now.atMs - before.atMs)
     this.#sampled = now
+    this.#memory.hasAlarm = this.#options.hasMemoryAlarm()
     this.#memory.updateInputWindow()
-    if (this.movesAll) return
+    if (now.atMs < this.#retryAtMs) return
 
-    // A connection that moved to a starting thread would stall meanwhile.
-    this.takesPlainSockets =
-      load >= BUSY_LOAD && this.#threads.length > 0 && this.#threads.every((one) => one.isStarted)
+    this.takesPlainSockets = this.#isRunning && (load >= BUSY_LOAD || this.movesAll)
+    if (this.movesAll) return
     this.#quietSamples = load < QUIET_LOAD ? this.#quietSamples + 1 : 0
+    // A thread without free file descriptors keeps the socket.
     if (this.#quietSamples >= QUIET_SAMPLES) for (const { sockets } of this.#threads) sockets.recall(RECALLS_PER_SAMPLE)
-    if (load >= BUSY_LOAD && this.#options.hasClients()) this.#start()
+    if (load >= BUSY_LOAD && this.#start === undefined && this.#options.hasClients())
+      this.start().catch((error: Error) => this.#suspendMoves('connections stay on the main thread', error.message))
   }
 }
 

@@ -3,8 +3,10 @@ import { parentPort, workerData } from 'node:worker_threads'
 import type { WorkerSettings } from './io-thread.ts'
 import { RelayServer } from './relay-server.ts'
 import type { RingWriter } from './ring.ts'
+import { ThreadHeap } from './thread-heap.ts'
 
-const { end, inputWindow, blockedMs }: WorkerSettings = workerData
+const { end, inputWindow, blockedMs, heapBytes }: WorkerSettings = workerData
+const heap = new ThreadHeap(heapBytes)
 
 /** LINK-2. The time is not this thread's load, although its event loop counts it as active. */
 function block(writer: RingWriter): void {
@@ -14,7 +16,10 @@ function block(writer: RingWriter): void {
 }
 
 // Records are published after all sockets of an iteration have been read.
-const server = new RelayServer(end, { later: setImmediate, block }, inputWindow, () => setImmediate(process.exit))
+const server = new RelayServer(end, { later: setImmediate, block }, inputWindow, {
+  collect: () => heap.collectIfDue(),
+  stopped: () => setImmediate(process.exit),
+})
 parentPort?.on('message', () => undefined) // A wait for the ring does not keep the thread alive.
 server.link.post({ kind: 'started' })
 server.link.listen()

@@ -16,6 +16,13 @@ const PROGRESS_MS = 200
 /** Handshakes pause while the main thread is further behind, because their logins would only outlast the clients' timeouts. */
 const MAIN_LAG_MS_MAX = 5
 
+interface RelayThread {
+  /** The node is short of memory. */
+  collect(): void
+  /** Called after `stop`, when all sockets have closed. */
+  stopped(): void
+}
+
 interface Listener {
   readonly opener: Promise<SocketOpener>
   readonly certificates: CertificateCopy | undefined
@@ -28,7 +35,7 @@ type Opening = { readonly socket: Socket; admitted: ((isAdmitted: boolean) => vo
 export class RelayServer implements LinkHandler<ToThread>, RelayHost {
   readonly link: ThreadLink<ToThread, FromThread>
   readonly inputWindow: Int32Array
-  readonly #stopped: () => void
+  readonly #thread: RelayThread
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
   readonly #listeners = new Map<number, Listener>()
   readonly #openings = new Map<number, Opening>()
@@ -44,11 +51,10 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
   #arrivals = 0
   #isStopping = false
 
-  /** `stopped` is called after `stop`, when all sockets have closed. */
-  constructor(end: LinkEnd, timing: LinkTiming, inputWindow: Int32Array, stopped: () => void) {
+  constructor(end: LinkEnd, timing: LinkTiming, inputWindow: Int32Array, thread: RelayThread) {
     this.link = new ThreadLink(end, this, timing)
     this.inputWindow = inputWindow
-    this.#stopped = stopped
+    this.#thread = thread
   }
 
   /** Hot path. A late record finds no connection, because the main thread does not reuse an id soon. */
@@ -74,6 +80,9 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
         break
       case 'moved':
         this.relay(message.id, new OpenSocket(message.socket), this.#listener(message.listener).readOptions)
+        break
+      case 'collect':
+        this.#thread.collect()
         break
       case 'stop':
         this.#stop()
@@ -207,6 +216,6 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
   }
 
   #checkStopped(): void {
-    if (this.#isStopping && this.#openings.size + this.#relays.size === 0) this.#stopped()
+    if (this.#isStopping && this.#openings.size + this.#relays.size === 0) this.#thread.stopped()
   }
 }

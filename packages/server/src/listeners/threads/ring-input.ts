@@ -26,6 +26,10 @@ export class RingInput {
     return this.#held.length === 0
   }
 
+  get heldBytes(): number {
+    return this.#heldBytes
+  }
+
   /** Hot path. Counts a record as the I/O thread has done: the growth of an incomplete message takes memory too. */
   arrived(bytes: number, pendingBytes: number): void {
     this.#uncreditedBytes += bytes + Math.max(0, pendingBytes - this.pendingBytes)

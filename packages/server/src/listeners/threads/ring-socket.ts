@@ -23,12 +23,17 @@ import {
   INCOMPLETE,
   LAST_DATA,
   LOGIN_ENDED,
+  PAUSE,
   PROBE,
   PROGRESS,
   RECALL,
   type SocketFailure,
+  SYNC,
   type ToThread,
 } from './thread-messages.ts'
+
+/** As in `ws`: the time for which a WebSocket client that has closed may leave the node's output unread. */
+const CLOSE_TIMEOUT_MS = 30_000
 
 /** The main thread's side of one I/O thread. */
 export interface RingHost {
@@ -36,9 +41,12 @@ export interface RingHost {
   readonly memory: ThreadMemory
   /** The sockets that wait for space in the ring, and then need `pump`. */
   readonly waitingForRing: Set<RingSocket>
+  /** The socket has paused, and needs `stopReading` soon. */
+  paused(socket: RingSocket): void
 }
 
-type Write = { readonly buffer: Buffer; at: number; readonly done: () => void }
+/** A discarded write has no buffer, and is done after the writes before it. */
+type Write = { readonly buffer: Buffer | undefined; at: number; readonly done: () => void }
 type Close = { readonly error: Error | undefined; readonly cause: Cause | undefined }
 
 export class RingSocket {
@@ -47,12 +55,18 @@ export class RingSocket {
   /** As for a TCP socket: unless it is set, the client's end also ends the output. */
   allowHalfOpen = false
   readableEnded = false
+  /** A write after the client's close is then discarded, because the answer to that close must still be sent. */
+  isWebSocket = false
   /** Changes whenever the operating system accepts output. */
   outputProgress = 0
   readonly #host: RingHost
   readonly #events: SocketEvents
   readonly #input: RingInput
   #isPaused = false
+  /** The I/O thread has been sent `PAUSE`. */
+  #isThreadPaused = false
+  #sync: 'none' | 'sent' | 'answered' = 'none'
+  #closeTimer: NodeJS.Timeout | undefined = undefined
   #isReleaseScheduled = false
   #isIncomplete = false
   #hasClientEnded = false
@@ -83,6 +97,26 @@ export class RingSocket {
     return this.#input.pendingBytes
   }
 
+  /** See `Transport`. */
+  get queuedInputBytes(): number {
+    return this.#input.heldBytes
+  }
+
+  /** See `Transport`. */
+  get isInputDelayed(): boolean {
+    return this.#host.link.hasBacklog || !this.#input.isEmpty
+  }
+
+  /** See `Transport`. */
+  hasCaughtUp(): boolean {
+    const hasCaughtUp = (this.#sync === 'answered' || this.#isGone) && this.#input.isEmpty
+    if (this.#sync !== 'sent') {
+      this.#send(SYNC)
+      this.#sync = this.#isRecalled ? 'none' : 'sent'
+    }
+    return hasCaughtUp
+  }
+
   /** The I/O thread answers later, so the result is that of the previous call or of the last input since. */
   get hasIncompleteInput(): boolean {
     this.#send(PROBE)
@@ -109,6 +143,7 @@ export class RingSocket {
     else if (this.destroyed) return
     else if (kind === DATA) this.#received(value, start, bytes)
     else if (kind === INCOMPLETE) this.#isIncomplete = value === 1
+    else if (kind === SYNC) this.#sync = 'answered'
     else if (kind === PROGRESS) this.outputProgress += 1
     else if (kind === LAST_DATA) this.#receivedAfterFailure(start, bytes)
     else if (kind === END) {
@@ -130,11 +165,22 @@ export class RingSocket {
   }
 
   pause(): void {
+    if (this.#isPaused) return
     this.#isPaused = true
+    this.#host.paused(this)
+  }
+
+  /** THREADMEMORY-3. If the socket is still paused, its further input stays with the operating system. */
+  stopReading(): void {
+    if (!this.#isPaused || this.#isThreadPaused || this.#isRecalled) return
+    this.#isThreadPaused = true
+    this.#send(PAUSE, 1)
   }
 
   resume(): void {
     this.#isPaused = false
+    if (this.#isThreadPaused) this.#send(PAUSE, 0)
+    this.#isThreadPaused = false
     this.#sendCredit()
     if (!this.#input.isEmpty || this.#hasClientEnded || this.#close !== undefined) this.#releaseSoon()
   }
@@ -205,6 +251,7 @@ export class RingSocket {
   #report(): void {
     if (this.#isReported) return
     this.#isReported = true
+    clearTimeout(this.#closeTimer)
     this.#passHeldAfterFailure()
     const close = this.destroyed ? undefined : this.#close
     this.destroyed = true
@@ -219,14 +266,14 @@ export class RingSocket {
 
   /** An empty buffer marks the end of a WebSocket message. */
   write(buffer: Buffer, done: () => void): void {
-    if (this.#output !== 'open') {
+    const isLate = this.#output !== 'open'
+    if (isLate && this.readableEnded && !this.#isGone) {
       // A TCP socket fails likewise. Otherwise a consumer without acknowledgements would keep losing messages.
-      if (this.readableEnded) this.destroy()
-      process.nextTick(done)
-      return
+      if (!this.isWebSocket) this.destroy()
+      else this.#closeTimer ??= setTimeout(() => this.destroy(), CLOSE_TIMEOUT_MS).unref()
     }
     this.#writes ??= new Fifo()
-    this.#writes.push({ buffer, at: 0, done })
+    this.#writes.push({ buffer: isLate || this.destroyed ? undefined : buffer, at: 0, done })
     this.#hurryClose()
     if (this.#writes.size === 1) this.pump()
   }
@@ -251,18 +298,25 @@ export class RingSocket {
 
   /** RINGSOCKET-2. Sends the queued output as far as the window and the ring allow, and then the end. */
   pump(): void {
-    if (this.#isRecalled && !this.destroyed) return
-    for (let write = this.#writes?.peek(); write !== undefined; write = this.#writes?.peek()) {
-      const { buffer } = write
-      if (buffer.length === 0) this.#send(DATA)
-      else if (!this.#isGone) write.at += this.#put(buffer, write.at, buffer.length - write.at)
-      if (write.at < buffer.length && !this.#isGone) return
-      this.#writes?.shift()
-      process.nextTick(write.done)
-    }
+    if (this.#isRecalled) return
+    this.#sendWrites(this.#isGone)
+    if (this.#hasWrites) return
     if (this.#output !== 'ending') return
     this.#output = 'ended'
     this.#send(END)
+  }
+
+  #sendWrites(discards: boolean): void {
+    for (let write = this.#writes?.peek(); write !== undefined; write = this.#writes?.peek()) {
+      const { buffer } = write
+      if (buffer !== undefined && !discards) {
+        if (buffer.length === 0) this.#send(DATA)
+        else write.at += this.#put(buffer, write.at, buffer.length - write.at)
+        if (write.at < buffer.length) return
+      }
+      this.#writes?.shift()
+      process.nextTick(write.done)
+    }
   }
 
   #put(buffer: Buffer, start: number, bytes: number): number {
@@ -317,8 +371,13 @@ export class RingSocket {
     if (hasNewWindows) {
       this.#setUncredited(0)
       this.#input.forgetCredit()
+      this.#sync = 'none'
     }
-    if (this.destroyed) this.#host.link.send(this.id, DESTROY, Number(this.#resets))
+    if (this.destroyed) {
+      this.#sendWrites(false) // Without the recall, this output would have preceded the destroy.
+      this.#host.link.send(this.id, DESTROY, Number(this.#resets))
+    }
+    this.stopReading()
     this.#sendCredit()
     this.pump()
   }

@@ -6,7 +6,12 @@ import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { Cause } from '@warren/kernel'
 import type { DirectWriter, OpenSocket, ReadOptions, SocketEvents } from '../sockets/open-socket.ts'
-import { copiesDuringWrite, isTransferable } from '../sockets/socket-internals.ts'
+import {
+  copiesDuringWrite,
+  hasDescriptorsForTransfer,
+  isTransferable,
+  TRANSFER_FAILURE,
+} from '../sockets/socket-internals.ts'
 import { copyShared } from './ring.ts'
 import type { ThreadLink } from './thread-link.ts'
 import {
@@ -20,9 +25,11 @@ import {
   INPUT_WINDOW_BYTES_MIN,
   LAST_DATA,
   LOGIN_ENDED,
+  PAUSE,
   PROBE,
   PROGRESS,
   RECALL,
+  SYNC,
   type ToThread,
 } from './thread-messages.ts'
 
@@ -49,6 +56,8 @@ export class SocketRelay implements SocketEvents, DirectWriter {
   #inputBytes = 0
   #pendingBytes = 0
   #isPaused = false
+  /** See `PAUSE`. */
+  #isPausedByMain = false
   /** The output that the system has accepted, and for which the main thread has no credit yet. */
   #outputBytes = 0
   /** The sizes of the writes in progress. */
@@ -69,10 +78,10 @@ export class SocketRelay implements SocketEvents, DirectWriter {
 
   start(options: ReadOptions): void {
     const { socket, webSocket } = this.#open
-    const ended = (): void => this.#send(END)
     socket.allowHalfOpen = true
-    if (webSocket === undefined) socket.on('end', ended)
-    else webSocket.deferEnd(ended)
+    if (webSocket === undefined) socket.on('end', () => this.#send(END))
+    // `ws` reports a client's error only after it has begun the close.
+    else webSocket.deferEnd(() => process.nextTick(() => this.#webSocketEnded()))
     this.#open.read(this, this, options)
     if (this.#isPaused) this.#open.stream.pause()
   }
@@ -86,15 +95,17 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     if (bytes === 0) link.send(this.#id, DATA, pendingBytes)
     else this.#sendBytes(DATA, chunk, bytes)
     if (this.#reports === 'wanted') this.#reportSoon()
-    if (this.#isPaused || this.#hasWindow) return
-    this.#isPaused = true
-    this.#open.stream.pause()
+    this.#updateReading()
   }
 
   /** The main thread keeps as much as it has memory for. */
   receivedAfterFailure(chunk: Buffer, bytes: number): boolean {
     this.#sendBytes(LAST_DATA, chunk, bytes)
     return true
+  }
+
+  closing(cause: Cause, detail: string): void {
+    if (!this.#isFinished) this.#host.link.post({ kind: 'closing', id: this.#id, cause, detail })
   }
 
   closed(error: NodeJS.ErrnoException | undefined, cause: Cause | undefined): void {
@@ -119,6 +130,9 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     else if (kind === LOGIN_ENDED) this.#loginEnded(value === 1)
     else if (kind === PROBE) this.#reportSoon()
     else if (kind === RECALL) this.#return()
+    else if (kind === PAUSE) this.#setPausedByMain(value === 1)
+    // The first callback may still run in the current iteration, after its reads.
+    else if (kind === SYNC) setImmediate(() => setImmediate(() => this.#send(SYNC)))
   }
 
   /** The main thread counts its writes as done, so they get the chance that they would have had there. */
@@ -157,9 +171,27 @@ export class SocketRelay implements SocketEvents, DirectWriter {
 
   #credited(bytes: number): void {
     this.#inputBytes -= bytes
-    if (!this.#isPaused || !this.#hasWindow) return
-    this.#isPaused = false
-    this.#open.stream.resume()
+    this.#updateReading()
+  }
+
+  #setPausedByMain(isPaused: boolean): void {
+    this.#isPausedByMain = isPaused
+    this.#updateReading()
+  }
+
+  /** Hot path. */
+  #updateReading(): void {
+    const mustPause = this.#isPausedByMain || !this.#hasWindow
+    if (mustPause === this.#isPaused) return
+    this.#isPaused = mustPause
+    if (mustPause) this.#open.stream.pause()
+    else this.#open.stream.resume()
+  }
+
+  #webSocketEnded(): void {
+    const failure = this.#open.webSocket?.failure
+    if (failure !== undefined) this.closing(failure.cause, failure.error.message)
+    this.#send(END)
   }
 
   #reportSoon(): void {
@@ -182,7 +214,7 @@ export class SocketRelay implements SocketEvents, DirectWriter {
 
     const restBytes = bytes - written
     let rest = ring.subarray(start + written, start + bytes)
-    if (!copiesDuringWrite(socket)) {
+    if (!copiesDuringWrite(socket, restBytes)) {
       rest = Buffer.allocUnsafe(restBytes)
       copyShared(rest, 0, ring, start + written, restBytes)
     }
@@ -225,12 +257,17 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     const { link } = this.#host
     const { socket, isPlain } = this.#open
     const id = this.#id
-    if (!isPlain || this.#isPaused || this.#writes.length > 0 || !isTransferable(socket)) {
+    const isIdle = !this.#isPaused && this.#writes.length === 0 && isTransferable(socket)
+    if (!isPlain || !isIdle || !hasDescriptorsForTransfer()) {
       link.post({ kind: 'returned', id, socket: undefined })
       return
     }
-    // If the transfer fails, the socket reports its close.
-    if (link.postSocket({ kind: 'returned', id, socket })) this.#finish()
+    if (link.postSocket({ kind: 'returned', id, socket })) {
+      this.#finish()
+      return
+    }
+    this.closing('countLimit', TRANSFER_FAILURE) // The socket reports its close.
+    link.post({ kind: 'transferFailed' })
   }
 
   #send(kind: number, value = 0): void {

@@ -5,6 +5,8 @@
  * not passed to the operating system is charged to `output`.
  * THREADMEMORY-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
  * or whose client does not read, then holds little more than it would on the main thread.
+ * THREADMEMORY-3 A window is exceeded by one read, so it cannot bound many paused connections. A thread therefore stops reading
+ * a connection whose pause lasts, and at once while the input window is at its minimum.
  */
 import type { Account, Lease } from '@warren/resources'
 import { RECORD_BYTES_MAX } from './ring.ts'
@@ -19,13 +21,15 @@ const SHARE_PART = 1 / 8
 const WINDOW_PART = 1 / 4
 /** More than the socket buffers hold. Such readers have a second part, so that stalled clients do not slow them down. */
 const PROVEN_BYTES = 16_777_216
-/** Chunks share blocks of these sizes, so that a block is at most four times its input and can be reused. */
+/** Unless memory is scarce, blocks have these sizes, so that they are at most four times their input and can be reused. */
 const BLOCK_BYTES = [4_096, 16_384, 65_536, RECORD_BYTES_MAX] as const
 const POOLED_BLOCKS_MAX = 8
 
 export class ThreadMemory {
   /** One word, which all threads read: the input that a connection may send before the main thread has taken it. */
   readonly inputWindow = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  /** During a memory alarm the input window is at its minimum. */
+  hasAlarm = false
   readonly #shares: Account['node']['shares']
   readonly #input: Lease
   readonly #output: Lease
@@ -38,9 +42,14 @@ export class ThreadMemory {
     this.updateInputWindow()
   }
 
+  /** Hot path. The input window is at its minimum. */
+  get isScarce(): boolean {
+    return this.inputWindow[0] === INPUT_WINDOW_BYTES_MIN
+  }
+
   /** Returns a block for at least `bytes` of input, which is charged until `giveBack`. */
   take(bytes: number): Buffer {
-    const size = BLOCK_BYTES.find((each) => each >= bytes) ?? bytes
+    const size = this.isScarce ? Math.max(bytes, BLOCK_BYTES[0]) : (BLOCK_BYTES.find((each) => each >= bytes) ?? bytes)
     this.#input.grow(size)
     this.updateInputWindow()
     return this.#pools.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size)
@@ -56,7 +65,7 @@ export class ThreadMemory {
   /** Call it also after the share may have changed. */
   updateInputWindow(): void {
     const freeBytes = this.#shares.waitingInput.limitBytes * SHARE_PART - this.#input.bytes
-    Atomics.store(this.inputWindow, 0, windowBytes(freeBytes, INPUT_WINDOW_BYTES_MIN))
+    Atomics.store(this.inputWindow, 0, windowBytes(this.hasAlarm ? 0 : freeBytes, INPUT_WINDOW_BYTES_MIN))
   }
 
   /** Hot path. `acceptedBytes` is the output that the connection's socket has taken so far. */

@@ -19,6 +19,9 @@ export const CREDIT = 3
 /** The sender's direction of the connection has ended. */
 export const END = 4
 
+/** The I/O thread sends it back after it has read the socket once more. */
+export const SYNC = 16
+
 // Only to an I/O thread.
 /** The value is 1 for a TCP reset. */
 export const DESTROY = 5
@@ -30,6 +33,8 @@ export const ADMISSION = 7
 export const PROBE = 8
 /** Asks for the socket, which is answered with `returned`. */
 export const RECALL = 9
+/** With the value 1 the socket is not read, whatever its window, until a record with the value 0. */
+export const PAUSE = 15
 
 // Only from an I/O thread.
 /** The input that a failed socket still had. */
@@ -65,6 +70,8 @@ export type ToThread =
   | ({ readonly kind: 'accepted'; readonly endpoints: Endpoints } & OfSocket)
   /** A plain TCP socket that the main thread has served so far. */
   | ({ readonly kind: 'moved' } & OfSocket)
+  /** The node is short of memory. */
+  | { readonly kind: 'collect' }
   | { readonly kind: 'stop' }
 
 export interface SocketFailure {
@@ -79,6 +86,8 @@ export interface SocketFailure {
 export type SocketMessage = { readonly id: number } & (
   | { readonly kind: 'readmit'; readonly endpoints: Endpoints; readonly address: string | undefined }
   | { readonly kind: 'opened'; readonly facts: SocketFacts }
+  /** See `SocketEvents.closing`. */
+  | { readonly kind: 'closing'; readonly cause: Cause; readonly detail: string }
   /** The connection's last message, unless it has no socket: the thread then keeps the connection. */
   | { readonly kind: 'returned'; readonly socket: Socket | undefined }
   /** The connection's last message. */
@@ -88,6 +97,8 @@ export type SocketMessage = { readonly id: number } & (
 export type FromThread =
   | SocketMessage
   | { readonly kind: 'started' }
+  /** An established client's socket has closed for lack of a file descriptor. */
+  | { readonly kind: 'transferFailed' }
   | { readonly kind: 'refused'; readonly listener: number; readonly refusal: Refusal }
   | { readonly kind: 'clientChain'; readonly listener: number; readonly fingerprints: ReadonlySet<string> }
   | { readonly kind: 'log'; readonly level: 'debug' | 'warn'; readonly text: string; fields: LogFields | undefined }

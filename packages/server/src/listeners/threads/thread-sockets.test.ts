@@ -29,7 +29,7 @@ function openLink(random, ringBytes = 4096) {
     writer.publish()
     main.link.read(1 + random.below(8)) // LINK-2: the main thread continues while this one waits.
   }
-  const thread = new RelayServer(other, { later, block }, memory.inputWindow, () => {})
+  const thread = new RelayServer(other, { later, block }, memory.inputWindow, {})
   onTestFinished(() => {
     main.link.close()
     thread.link.close()
@@ -85,6 +85,7 @@ function connect({ main, thread }, random) {
     one.isCalling = false
   }
   return Object.assign(one, {
+    ring,
     socket,
     send(length = 1 + random.below(3_000)) {
       one.sent.push(bytesOf(length))
@@ -175,9 +176,10 @@ test('THREADMEMORY-1, THREADMEMORY-2: blocked publishers and stalled readers are
   const all = []
   for (let i = 0; i < 40; i += 1) {
     const one = connect(link, random)
-    one.setPaused(true)
     one.write(40_000)
-    for (let j = 0; j < 40; j += 1) one.send(1_024)
+    await nextTurn()
+    for (let j = 0; j < 40; j += 1) one.send(1_024) // The thread reads ahead before it learns of the pause.
+    one.setPaused(true)
     all.push(one)
     for (let j = 0; j < 10; j += 1) await link.step()
   }
@@ -186,8 +188,38 @@ test('THREADMEMORY-1, THREADMEMORY-2: blocked publishers and stalled readers are
   expect(waitingInput.bytes).toBeGreaterThanOrEqual(40 * 4_096)
   expect(waitingInput.bytes).toBeLessThanOrEqual(40 * 4_096 + waitingInput.limitBytes / 4)
   expect(output.bytes).toBe(40 * 16_384)
+  expect(all.every(({ ring }) => ring.queuedInputBytes >= 4_096)).toBe(true)
 
   for (const one of all) one.setPaused(false)
   while (all.some(({ received }) => Buffer.concat(received).length < 40 * 1_024)) await link.step()
   expect(waitingInput.bytes).toBe(0)
+})
+
+test('a socket has caught up only when the input before the previous call has arrived', async () => {
+  const random = new SeededRandom(1)
+  const link = openLink(random, 1_048_576)
+  const one = connect(link, random)
+  await nextTurn()
+  one.send(100)
+
+  expect([one.ring.hasCaughtUp(), one.ring.hasCaughtUp()]).toEqual([false, false])
+  while (!one.ring.hasCaughtUp()) await link.step()
+  expect(one.received).toEqual(one.sent)
+  expect(one.ring.hasCaughtUp(), 'each answer counts once').toBe(false)
+})
+
+test('RINGSOCKET-2: a write that precedes a destroy is sent, also during a recall', async () => {
+  const random = new SeededRandom(1)
+  const link = openLink(random)
+  const one = connect(link, random)
+  one.ring.recall()
+  one.write(100)
+  one.finish('destroyed')
+  one.write(100)
+
+  while (link.main.count > 0 || one.pendingWrites > 0) {
+    one.accept?.()
+    await link.step()
+  }
+  expect(one.delivered).toEqual(one.written.slice(0, 1))
 })

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net'
 import { assertNever } from '@warren/kernel'
 import type { SocketEvents } from '../sockets/open-socket.ts'
 import type { Endpoints } from '../sockets/proxy-header.ts'
+import { TRANSFER_FAILURE } from '../sockets/socket-internals.ts'
 import type { SocketFacts } from '../sockets/socket-opener.ts'
 import { type RingHost, RingSocket } from './ring-socket.ts'
 import { type LinkEnd, type LinkHandler, type LinkTiming, ThreadLink } from './thread-link.ts'
@@ -16,6 +17,8 @@ import { ADMISSION, type FromThread, PING, READY, type SocketMessage, type ToThr
 
 /** V8 stores integers below this without an allocation. */
 const ID_LIMIT = 2 ** 30
+/** Most pauses end with the next turn, and the thread should read ahead during those. */
+const BRIEF_PAUSE_MS = 10
 
 /** The main thread's part of a connection whose socket is on an I/O thread. */
 export interface ThreadClient extends SocketEvents {
@@ -45,6 +48,9 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
   readonly #entries = new Map<number, Entry>()
   /** The connections that began on the main thread, and can return to it. */
   readonly #moved = new Set<Entry>()
+  /** The sockets that have paused since `#pauseTimer` was set. */
+  readonly #paused = new Set<RingSocket>()
+  #pauseTimer: NodeJS.Timeout | undefined = undefined
   #lastId = 0
 
   constructor(end: LinkEnd, timing: LinkTiming, memory: ThreadMemory, events: ThreadEvents) {
@@ -60,8 +66,14 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
   /** Passes on a socket that has not been read. */
   open(listener: number, socket: Socket, endpoints: Endpoints, client: ThreadClient): void {
     const { id } = this.add(listener, client)
-    if (this.link.postSocket({ kind: 'accepted', id, listener, socket, endpoints })) this.backlog += 1
-    else this.message({ kind: 'closed', id })
+    if (this.link.postSocket({ kind: 'accepted', id, listener, socket, endpoints })) {
+      this.backlog += 1
+      return
+    }
+    const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
+    const refusal = { event: 'connection refused', peer, reason: TRANSFER_FAILURE, cause: 'countLimit' } as const
+    this.#events.message({ kind: 'refused', listener, refusal })
+    this.message({ kind: 'closed', id })
   }
 
   /** Passes on a plain socket that is in use. Returns undefined if that has failed, and the socket has closed. */
@@ -69,6 +81,7 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
     const ringSocket = this.add(listener, client, true)
     if (this.link.postSocket({ kind: 'moved', id: ringSocket.id, listener, socket })) return ringSocket
     this.#remove(ringSocket.id)
+    this.#events.message({ kind: 'transferFailed' })
     return undefined
   }
 
@@ -85,6 +98,20 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
   recall(countMax: number): void {
     const idle = this.#moved.values().filter(({ socket, client }) => socket.isIdle && client.canChangeSocket)
     for (const { socket } of idle.take(countMax)) socket.recall()
+  }
+
+  /** THREADMEMORY-3. */
+  paused(socket: RingSocket): void {
+    if (this.memory.isScarce) {
+      socket.stopReading()
+      return
+    }
+    this.#paused.add(socket)
+    this.#pauseTimer ??= setTimeout(() => {
+      this.#pauseTimer = undefined
+      for (const each of this.#paused) each.stopReading()
+      this.#paused.clear()
+    }, BRIEF_PAUSE_MS).unref()
   }
 
   /** Hot path. */
@@ -111,6 +138,9 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
         break
       case 'opened':
         client.openedOnThread(socket, message.facts)
+        break
+      case 'closing':
+        client.closing(message.cause, message.detail)
         break
       case 'returned':
         this.#returned(entry, message.socket)
@@ -150,7 +180,11 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
       ringSocket.left()
       client.returned(socket)
     } else if (this.link.postSocket({ kind: 'moved', id, listener, socket })) ringSocket.stays(true)
-    else this.message({ kind: 'closed', id })
+    else {
+      client.closing('countLimit', TRANSFER_FAILURE)
+      this.#events.message({ kind: 'transferFailed' })
+      this.message({ kind: 'closed', id })
+    }
   }
 
   #remove(id: number): void {

@@ -19,13 +19,14 @@ interface StreamOptions extends Omit<FramingOptions, 'frameLength'> {
   readonly idleMs: number
 }
 
+type Failure = { readonly error: Error; readonly cause: Cause }
+
 export class WebSocketStream {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
   readonly #options: StreamOptions
   readonly #framer: MessageFramer | undefined
-  /** Why the node ends the WebSocket. */
-  #failure: { readonly error: Error; readonly cause: Cause } | undefined = undefined
+  #failure: Failure | undefined = undefined
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
   #isPongPending = false
@@ -58,6 +59,11 @@ export class WebSocketStream {
 
   get destroyed(): boolean {
     return this.#socket.destroyed
+  }
+
+  /** Why the node ends the WebSocket, if it does. */
+  get failure(): Failure | undefined {
+    return this.#failure
   }
 
   /** Only an internal field of `ws` shows a frame that began in the same read as the end of a message. */
