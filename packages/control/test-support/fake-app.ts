@@ -95,6 +95,8 @@ export class FakeApp implements AppControl {
     return { filters: [], countsAllVhosts: false }
   }
 
+  readonly changes = { report(): void {} }
+
   async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
     const valid = validateCommand(command)
     if (!valid.ok) return valid
@@ -238,6 +240,10 @@ export class FakeApp implements AppControl {
     return []
   }
 
+  discards(): readonly never[] {
+    return []
+  }
+
   streamDamage(): readonly never[] {
     return []
   }
@@ -266,6 +272,7 @@ export class FakeApp implements AppControl {
     },
   }
   messages(): undefined {}
+  scanMessages(): undefined {}
 
   contents: QueueContents | undefined
   async queueStatistics(uid: QueueUid, contents: boolean): Promise<LeaderStatistics | undefined> {

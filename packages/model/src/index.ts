@@ -28,6 +28,8 @@ export {
   positiveInteger,
 } from './arguments/settings/value-types.ts'
 export * from './arguments/transaction-arguments.ts'
+export { describeEvent, needsOrigin } from './changes/describe-event.ts'
+export { commandSubject, isTemporaryQueue, queueSubject } from './changes/subjects.ts'
 export type { DefinitionGrowth } from './definition-growth.ts'
 export { needsDiskSpace } from './disk-space.ts'
 export * from './domain-error-problems.ts'
@@ -35,6 +37,7 @@ export * from './domain-error-text.ts'
 export type { QueueSelection } from './dry-run/definitions-copy.ts'
 export * from './dry-run/previews.ts'
 export { type PromotionLosses, promotionLosses } from './dry-run/promotion-losses.ts'
+export { decodeInitiator, encodeInitiator } from './encoding/change-encoding.ts'
 export * from './encoding/proposal-encoding.ts'
 export type { SnapshotParts } from './encoding/snapshot.ts'
 export { followsOldRule } from './formats/old-rules.ts'
@@ -109,6 +112,7 @@ export {
   releasedMessage,
   withoutHoldingHeaders,
 } from './routing/delay/held-message.ts'
+export { parseIsoTime } from './routing/delay/iso-time.ts'
 export { declareScheduleExchange } from './routing/delay/schedule-exchange.ts'
 export { isSameBinding } from './routing/graph/binding-identity.ts'
 export { routingProperties } from './routing/graph/node.ts'
@@ -139,6 +143,7 @@ export { TopicTree } from './routing/mqtt/topic-tree.ts'
 export type { HeadersSource } from './routing/route-walk.ts'
 export type { RouteOutcome } from './routing/router.ts'
 export * from './schema/argument-names.ts'
+export * from './schema/change-entry.ts'
 export * from './schema/command.ts'
 export * from './schema/domain-error.ts'
 export { type FeatureFlag, WARREN_0_8 } from './schema/feature-flags.ts'
@@ -179,6 +184,7 @@ export {
   standbysOf,
 } from './standby/standby-replicas.ts'
 export { isCopyPaused, syncsAutomatically } from './state/automatic-copies.ts'
+export { isVhostDeletion } from './state/change-history.ts'
 export { performAll } from './state/decision.ts'
 export {
   arbiterOf,

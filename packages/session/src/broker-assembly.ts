@@ -40,6 +40,7 @@ import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { StreamConsumers, StreamDirectory, StreamGroups, type StreamOptions } from '@warren/streams'
 import { CommitServer, Committer, NodeTransactions } from '@warren/transactions'
 import { LRUCache } from 'lru-cache'
+import { ChangeReporter, type NoteChange } from './events/change-reporter.ts'
 import { EventExchange } from './events/event-exchange.ts'
 import { Firehose } from './events/firehose.ts'
 import { Alarms } from './node/alarms.ts'
@@ -94,6 +95,8 @@ export interface BrokerOptions {
   /** The same for the HTTP API. */
   readonly apiBackends?: readonly BackendStep[] | undefined
   readonly noteLogin?: NoteLogin | undefined
+  /** Receives the changes that this node reports: see `ChangeReporter`. */
+  readonly noteChange?: NoteChange | undefined
   /** Receives the spans of traced queues. */
   readonly spans?: SpanSink | undefined
   /** Without it, compressed sub-batches of streams are reported as unreadable. */
@@ -130,6 +133,8 @@ export function assembleBroker(options: BrokerOptions, releaseOwner: BrokerConte
     tracer,
     refusals,
   )
+  const { deaths } = directory.counts
+  refusals.watch((event) => deaths.refused(event, metadata.current, clock))
   const routes = new LRUCache<string, RouteCache>({ max: ROUTE_CACHES_MAX })
   const channelLog = options.log.scope('channel')
   let serial = 0
@@ -282,16 +287,23 @@ function sharedRoutes(
   return cache
 }
 
-/** The parts that report what happens in the broker: the firehose tracer, the event exchange and the login record. */
+/** The parts that report what happens in the broker: the firehose tracer, the event exchange, changes and logins. */
 function notifiers(
   options: BrokerOptions,
   directory: QueueDirectory,
-): Pick<BrokerContext, 'firehose' | 'events' | 'noteLogin'> {
+): Pick<BrokerContext, 'firehose' | 'events' | 'changes' | 'noteLogin'> {
   const dependencies = { ...options, directory, log: options.log.scope('channel') }
   const events = new EventExchange({ ...dependencies, usesAnnotations: options.config.annotatesEvents === true })
   return {
     firehose: new Firehose(dependencies),
     events,
+    changes: new ChangeReporter({
+      ...dependencies,
+      reported: (entry, isCount) => {
+        options.noteChange?.(entry, isCount)
+        events.changeReported(entry)
+      },
+    }),
     noteLogin: (fact) => {
       options.noteLogin?.(fact)
       events.login(fact)

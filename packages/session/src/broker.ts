@@ -29,7 +29,7 @@ import {
   type VhostName,
   type WorkSource,
 } from '@warren/kernel'
-import type { Json, MetadataEvent, QueueRecord, UserRecord } from '@warren/model'
+import type { Json, MetadataEvent, Proposal, QueueRecord, UserRecord } from '@warren/model'
 import { limitUsage, type NodeMemory, type OwnerUsage, type VhostUse, vhostUse } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { StreamGroups } from '@warren/streams'
@@ -46,10 +46,11 @@ import { ConnectionTimer } from './connection-timer.ts'
 import type { AlarmKind } from './node/alarms.ts'
 import type { BrokerContext } from './node/broker-context.ts'
 import { type BrokerCounters, countsChurn, type ProtocolCounters, type ProtocolSums } from './node/broker-counters.ts'
-import { isLinkProbe } from './node/link-probes.ts'
+import { keepRefusals } from './node/keep-refusals.ts'
 import { whenAll } from './node/when-all.ts'
 import { OwnAbsence } from './own-absence.ts'
 import { applyPermissionChanges } from './permission-changes.ts'
+import { releaseOwner } from './release-owner.ts'
 import { RouteSweeper } from './route-sweeper.ts'
 import type { LateChannelDelivery, OpenChannel } from './session-channel.ts'
 import { answerSubscriptions } from './subscription-answers.ts'
@@ -60,7 +61,7 @@ import type { ClientTransport, Transport } from './transport/transport.ts'
 
 /** How long `stop` waits for clients to close their connections. */
 const STOP_WAIT_MS = 5_000
-const OWNER_RETRY_MS = 5_000
+const SHUTDOWN_TEXT = "broker forced connection closure with reason 'shutdown'"
 
 /** A wire protocol that a listener can serve. */
 export interface Protocol extends ProtocolNames {
@@ -83,6 +84,7 @@ export class Broker {
   readonly counters: BrokerCounters
   readonly refusals: RefusalRecorder
   readonly refusalHistory: RefusalHistory
+  readonly changes: BrokerContext['changes']
   readonly turn: Turn
   readonly memory: NodeMemory
   readonly directory: QueueDirectory
@@ -117,8 +119,8 @@ export class Broker {
   /** Queues are open when this returns; the metadata must be caught up by then. */
   constructor(options: BrokerOptions) {
     const { metadata, messageLog, clock, timers, nodeId } = options
-    const { context, memory, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done) =>
-      this.#releaseOwner(ownerId, done),
+    const { context, memory, transactions, commits, sharedRoutes } = assembleBroker(options, (ownerId, done, actor) =>
+      releaseOwner(this.#context, { ownerId, actor, isStopped: () => this.isStopped }, done),
     )
     this.#context = context
     this.#messageLog = messageLog
@@ -140,11 +142,10 @@ export class Broker {
     this.refusals = context.refusals
     this.refusalHistory = options.refusalHistory ?? new RefusalHistory(clock)
     this.#refusalLog = new RefusalLog(context.channelLog, timers)
-    this.refusals.watch((event) => {
-      if (!isLinkProbe(event)) this.refusalHistory.add(event)
-    })
+    keepRefusals(this.refusals, this.refusalHistory)
     this.refusals.watch((event) => this.#refusalLog.add(event))
     this.#forgetDeletedVhosts()
+    this.changes = context.changes
     this.turn = context.turn
     this.memory = memory
     this.directory = context.directory
@@ -158,7 +159,10 @@ export class Broker {
     // Listeners are called in the order of their subscription, and the directory subscribes when it opens.
     const absence = new OwnAbsence(context, this.#connections)
     const beforeQueues = [
-      metadata.onEvents((events) => absence.onEvents(events)),
+      metadata.onEvents((events, _index, proposal) => {
+        this.changes.countRemovedMessages(events, proposal)
+        absence.onEvents(events)
+      }),
       metadata.onRestored(() => absence.onRestored()),
     ]
     this.directory.open()
@@ -177,8 +181,8 @@ export class Broker {
       absence.closeSelected(this.#extensions)
       applyPermissionChanges(this.#connections)
     })
-    const stopEvents = metadata.onEvents((events) => {
-      for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent) // Within bounds.
+    const stopEvents = metadata.onEvents((events, _index, proposal) => {
+      for (let i = 0; i < events.length; i += 1) this.#onEvent(events[i] as MetadataEvent, proposal) // Within bounds.
       absence.closeSelected(this.#extensions)
       applyPermissionChanges(this.#connections, events)
     })
@@ -399,11 +403,13 @@ export class Broker {
     return false
   }
 
-  /** Closes the matching connections, by default all, and returns their number. */
+  /** Closes the matching connections, by default all, and returns their number. Maintenance lets an orderly close finish. */
   closeConnections(reason: string, cause: Cause, matches?: (facts: ConnectionFacts) => boolean): number {
     let closed = 0
     for (const connection of Array.from(this.#connections.values())) {
       if (matches?.(connection.facts()) === false) continue
+      // FINISH-1. The client may have left already, and would not learn that its last publishes were discarded.
+      if (cause === 'maintenance' && connection.hasOrderlyEnd && !connection.isBlocked) continue
       connection.sink.forceClose(reason, cause)
       closed += 1
     }
@@ -472,8 +478,8 @@ export class Broker {
   }
 
   /** Ends all connections without waiting for their clients. */
-  destroyConnections(): void {
-    for (const connection of this.#connections.values()) connection.destroy(this.stopCause)
+  destroyConnections(cause: Cause = this.stopCause): void {
+    for (const connection of this.#connections.values()) connection.destroy(cause)
   }
 
   /** Closes the clients, and then the queues. The caller closes the message log. */
@@ -486,6 +492,7 @@ export class Broker {
   #stopQueues(done: () => void): void {
     this.#connectionTimer.end()
     this.#routeSweeper.stop()
+    this.changes.stop()
     for (const extension of this.#extensions) extension.stop()
     this.transactions.close()
     this.commits.stop()
@@ -508,7 +515,11 @@ export class Broker {
   stopClients(done: () => void): void {
     this.#allClosed?.() // An earlier call must not wait indefinitely.
     this.#state = 'stopped'
-    const waiting = this.#timers.after(STOP_WAIT_MS, () => this.destroyConnections())
+    const waiting = this.#timers.after(STOP_WAIT_MS, () => {
+      const finishing = [...this.#connections.values()].filter(({ hasOrderlyEnd }) => hasOrderlyEnd)
+      for (const { sink } of finishing) sink.forceClose(SHUTDOWN_TEXT, this.stopCause)
+      this.destroyConnections()
+    })
     const giveUp = this.#timers.after(STOP_WAIT_MS * 2, () => this.#allClosed?.())
     this.#allClosed = (): void => {
       this.#allClosed = undefined
@@ -516,7 +527,7 @@ export class Broker {
       giveUp.cancel()
       done()
     }
-    this.closeConnections("broker forced connection closure with reason 'shutdown'", this.stopCause)
+    this.closeConnections(SHUTDOWN_TEXT, this.stopCause)
     this.turn.run()
     this.#finishStopIfClosed()
   }
@@ -542,9 +553,9 @@ export class Broker {
     this.#finishStopIfClosed()
   }
 
-  #onEvent(event: MetadataEvent): void {
+  #onEvent(event: MetadataEvent, proposal: Proposal | undefined): void {
     if (this.#state === 'stopped') return
-    this.#context.events.metadataChanged(event)
+    this.#context.events.metadataChanged(event, proposal)
     if (event.kind === 'queueDeclared') {
       if (countsChurn(this.#context.metadata.current, event.queue, this.#context)) this.counters.queuesCreated += 1
     } else if (event.kind === 'queueDeleted') {
@@ -572,22 +583,5 @@ export class Broker {
   #forgetDeletedVhosts(): void {
     const { current: metadata } = this.#context.metadata
     this.refusalHistory.forgetVhosts((name) => metadata.vhost(name as VhostName) !== undefined) // Only looked up.
-  }
-
-  /** Deletes the connection's exclusive queues, with several commands if they are many. */
-  #releaseOwner(ownerId: string, done: () => void): void {
-    const { metadata } = this.#context
-    const command = metadata.current.connectionClosedCommand(ownerId)
-    metadata.propose(command, (outcome) => {
-      const hasMore = outcome.ok && command.queues !== undefined
-      if (hasMore && this.#state !== 'stopped') {
-        this.#releaseOwner(ownerId, done)
-        return
-      }
-
-      done()
-      if (outcome.ok || this.#state === 'stopped') return
-      this.#timers.after(OWNER_RETRY_MS, () => this.#releaseOwner(ownerId, () => {}))
-    })
   }
 }

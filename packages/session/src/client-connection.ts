@@ -10,6 +10,7 @@ import {
   inputUnits,
   type RefusalOutcome,
   type RefusedClient,
+  type RefusedMessage,
   type RefusedQueue,
   type VhostName,
   WorkSource,
@@ -291,6 +292,10 @@ export class OpenConnection implements SessionHost {
     this.#transport.destroy(cause, detail)
   }
 
+  get peerHost(): string {
+    return this.#transport.facts.peerHost
+  }
+
   /** The same object is returned until the user or the vhost changes. */
   get identity(): RefusedClient {
     const user = this.login.principal?.name ?? ''
@@ -307,9 +312,15 @@ export class OpenConnection implements SessionHost {
   }
 
   /** Records that the node has refused a message, or has ended a channel or consumer, of this client. */
-  record(cause: Cause, outcome: Exclude<RefusalOutcome, 'close'>, detail?: string, queue?: RefusedQueue): void {
+  record(
+    cause: Cause,
+    outcome: Exclude<RefusalOutcome, 'close'>,
+    detail?: string,
+    queue?: RefusedQueue,
+    message?: RefusedMessage,
+  ): void {
     if (outcome === 'nack') this.lastNackCause = cause
-    this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail })
+    this.#broker.refusals.record({ cause, outcome, queue, client: this.identity, detail }, message)
   }
 
   /**

@@ -116,7 +116,7 @@ export class StreamHandle implements Stream, ReaderSource {
   publish(message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (this.#isDeleted) tracker?.partDone(seqNo)
     else if (!this.#producer.publish(message))
-      failPart(this.#node.refusals, tracker, seqNo, { cause: this.#producer.refusalCause, queue: this.record })
+      failPart(this.#node.refusals, tracker, seqNo, { cause: this.#producer.refusalCause, queue: this.record }, message)
     else if (tracker !== undefined) this.#producer.confirm(tracker, seqNo)
     else this.#producer.countUnconfirmed()
   }
@@ -223,12 +223,16 @@ export class StreamHandle implements Stream, ReaderSource {
   }
 
   /** As in RabbitMQ, the conditions are ignored, and the count is 0. */
-  delete(_options: DeleteOptions, done: StreamDone<number>): void {
+  delete({ initiator }: DeleteOptions, done: StreamDone<number>): void {
     const { vhost, name, uid } = this.record
-    this.#node.metadata.propose({ kind: 'deleteQueue', vhost, name, uid, force: false }, (outcome) => {
-      const result = deletionResult(outcome, this.#isDeleted)
-      done(result.ok ? ok(0) : result)
-    })
+    this.#node.metadata.propose(
+      { kind: 'deleteQueue', vhost, name, uid, force: false },
+      (outcome) => {
+        const result = deletionResult(outcome, this.#isDeleted)
+        done(result.ok ? ok(0) : result)
+      },
+      initiator,
+    )
   }
 
   /** The consumers on all reachable nodes. */

@@ -24,13 +24,15 @@ import {
   type Command,
   disabledFlagOf,
   encodeProposal,
+  type Initiator,
   isStandbyOf,
   type Metadata,
   type MetadataEvent,
   needsDiskSpace,
+  needsOrigin,
+  type Origin,
   proposerName,
   type StartLineage,
-  validateCommand,
 } from '@warren/model'
 import type { ConfigurationChange, Entry, Message, RaftNode, Ready } from '@warren/raft'
 import type { AppliedMessage, VisibleMessage } from '../interfaces/control.ts'
@@ -193,13 +195,13 @@ export class MetadataReplica {
     this.#driver.wake()
   }
 
-  propose(given: Command, done: ProposeDone, countMax?: number): void {
+  propose(given: Command, done: ProposeDone, countMax?: number, initiator?: Initiator): void {
     const { clock, settings } = this.#options
     if (this.#isStopped) {
       this.#failSoon(done, STOPPING_TEXT)
       return
     }
-    const valid = validateCommand(given)
+    const valid = this.metadata.validator.validate(given)
     if (!valid.ok) {
       this.#options.timers.soon(() => done(valid))
       return
@@ -226,6 +228,7 @@ export class MetadataReplica {
       return
     }
     pending.countMax = countMax
+    if (needsOrigin(command)) pending.origin = this.#originOf(initiator)
     this.visibility.proposed(command)
     this.#flushSoon()
   }
@@ -234,12 +237,18 @@ export class MetadataReplica {
    * Proposes a configuration change with its command, on the leader only. Returns false, and never calls `done`, if
    * Raft cannot accept the change now.
    */
-  proposeConfiguration(change: ConfigurationChange, command: Command, done: ProposeDone): boolean {
+  proposeConfiguration(
+    change: ConfigurationChange,
+    command: Command,
+    done: ProposeDone,
+    initiator?: Initiator,
+  ): boolean {
     const { clock, settings } = this.#options
     // The caller decided on the applied members, which are outdated until the previous change is applied.
     if (this.#isStopped || this.appliedIndex < this.node.configurationIndex) return false
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, done, true)
     if (pending === undefined) return false
+    pending.origin = this.#originOf(initiator)
     const appended = this.node.proposeConfiguration(change, encodeProposal(this.#book.proposalOf(pending)))
     if (appended.ok) pending.sentInTerm = appended.value.term
     else this.#book.forget(pending)
@@ -267,6 +276,7 @@ export class MetadataReplica {
     const command: Command = { kind: 'startLineage', lineage, node: self.id, ...how }
     const pending = this.#book.add(command, clock.nowMs() + settings.deadlineMs, () => undefined, true)
     assert(pending !== undefined, 'a configuration change is always accepted')
+    pending.origin = this.#originOf()
     const termStart = forcedTermStart(this.node, lastKept, this.#options.random)
     const context = encodeProposal({ ...this.#book.proposalOf(pending), termStart })
     pending.sentInTerm = this.node.forceConfiguration(others, context, lastKept).term
@@ -345,6 +355,11 @@ export class MetadataReplica {
     this.#book.failAll(STOPPING_TEXT)
     this.#barrier.failAll()
     this.visibility.stop(STOPPING_TEXT)
+  }
+
+  #originOf(initiator?: Initiator): Origin {
+    const atMs = Math.floor(this.#options.clock.wallMs())
+    return { atMs, actor: initiator?.actor, cause: initiator?.cause, messages: initiator?.messages }
   }
 
   #isInEveryMajority(): boolean {

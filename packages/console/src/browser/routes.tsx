@@ -6,6 +6,7 @@ import { LimitsPage } from './pages/access/limits/limits.tsx'
 import { PermissionsPage } from './pages/access/permissions/permissions-page.tsx'
 import { UserPage, UsersPage } from './pages/access/users-page.tsx'
 import { VhostPage, VhostsPage } from './pages/access/vhosts-page.tsx'
+import { ChangesPage } from './pages/changes/changes-page.tsx'
 import { ApplicationsPage } from './pages/clients/applications-page.tsx'
 import { ChannelPage, ChannelsPage } from './pages/clients/channels-page.tsx'
 import { ConnectionPage, ConnectionsPage } from './pages/clients/connections-page.tsx'
@@ -20,6 +21,7 @@ import { FederationPage } from './pages/links/federation-page.tsx'
 import { MigrationPage } from './pages/links/migration-page.tsx'
 import { ShovelPage, ShovelsPage } from './pages/links/shovels-page.tsx'
 import { UpstreamsPage } from './pages/links/upstreams-page.tsx'
+import { FindMessagePage } from './pages/messages/find-message-page.tsx'
 import { JobsPage } from './pages/messages/moves/jobs-page.tsx'
 import { MqttRetainedMessagePage, MqttSessionPage } from './pages/mqtt/mqtt-details.tsx'
 import { MqttRetainedPage, MqttSessionsPage } from './pages/mqtt/mqtt-pages.tsx'
@@ -80,7 +82,9 @@ export const PAGES: Readonly<Record<string, Readonly<Record<number, Open>>>> = {
   exchanges: { 0: page('Exchanges', ExchangesPage), 2: pageInVhost(ExchangePage) },
   connections: { 0: page('Connections', ConnectionsPage), 1: namedPage(ConnectionPage) },
   applications: { 0: page('Applications', ApplicationsPage) },
+  changes: { 0: page('History of changes', ChangesPage) },
   refusals: { 0: page('Nacks, drops and disconnects', RefusalsPage) },
+  'find-message': { 0: page('Find a message', FindMessagePage) },
   channels: { 0: page('Channels', ChannelsPage), 1: namedPage(ChannelPage) },
   mqtt: { 0: page('MQTT sessions', MqttSessionsPage), 2: pageInVhost(MqttSessionPage) },
   'mqtt-retained': { 0: page('Retained messages', MqttRetainedPage), 2: pageInVhost(MqttRetainedMessagePage) },

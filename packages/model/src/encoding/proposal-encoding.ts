@@ -1,8 +1,10 @@
 /** The encoding of proposals, in the Raft log and on the way to the Raft leader. */
+
 import { fail, type NodeId, ok, type Result } from '@warren/kernel'
 import { warren } from '../generated/metadata.js'
 import type { Proposal, TermStart } from '../schema/command.ts'
 import { FEATURE_FLAG_NAMES, isReadableWith } from '../upgrades/flag-table.ts'
+import { readOrigin, writeOrigin } from './change-encoding.ts'
 import { readCommand } from './command-decoding.ts'
 import { writeCommand } from './command-encoding.ts'
 import { embedded, type Read, UnknownCommandError, type Written, wireInteger, wireReader } from './wire.ts'
@@ -26,6 +28,7 @@ export function encodeProposal(proposal: Proposal): Uint8Array {
     countMax,
     termStart,
     markedNodes,
+    origin: proposal.origin === undefined ? null : writeOrigin(proposal.origin),
   }).finish()
 }
 
@@ -41,19 +44,22 @@ export function decodeProposal(
     const message = warren.metadata.Proposal.decode(wireReader(bytes))
     const command = readCommand(embedded<'Command'>(message.command))
     if (!isReadableWith(command.kind, supported)) throw new UnknownCommandError()
-    return ok({
+    // Every node decodes every proposal, and assignments cost less than spreads.
+    const proposal: { -readonly [Field in keyof Proposal]: Proposal[Field] } = {
       proposer: message.proposer,
       sequence: wireInteger(message.sequence),
       floor: wireInteger(message.floor),
       command,
-      ...(typeof message.countMax === 'number' && { countMax: message.countMax }),
-      ...(message.termStart != null && { termStart: readTermStart(embedded<'TermStart'>(message.termStart)) }),
-      ...(message.markedNodes.length > 0 && { markedNodes: message.markedNodes as NodeId[] }),
-    })
+    }
+    if (typeof message.countMax === 'number') proposal.countMax = message.countMax
+    if (message.termStart != null) proposal.termStart = readTermStart(embedded<'TermStart'>(message.termStart))
+    if (message.markedNodes.length > 0) proposal.markedNodes = message.markedNodes as NodeId[]
+    if (message.origin != null) proposal.origin = readOrigin(embedded<'Origin'>(message.origin))
+    return ok(proposal)
   } catch (error) {
     // protobufjs throws for malformed bytes, and the readers for malformed values. Both are input errors.
     const kind = error instanceof UnknownCommandError ? 'unknownCommand' : 'malformed'
-    return fail({ kind, text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind, text: Error.isError(error) ? error.message : String(error) })
   }
 }
 

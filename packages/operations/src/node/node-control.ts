@@ -6,9 +6,11 @@
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import type { BackupService } from '@warren/backup'
 import type {
+  Discards,
   FutureStream,
   LeaderQueue,
   MessagePeek,
+  MessageScan,
   ObservedQueue,
   PeerLatenessFacts,
   QueueConsumerFacts,
@@ -197,7 +199,9 @@ export interface AppControl {
   readonly incarnation: Incarnation
   /** The local replica. */
   readonly metadata: Metadata
+  /** The history of changes attributes this and `deleteQueue` to the `currentActor`, also if they fail. */
   propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>>
+  readonly changes: Pick<Broker['changes'], 'report'>
   /**
    * New instances of the filters that the configuration applies to each proposal, for use on a copy of the metadata.
    * `countsAllVhosts` means that a limit counts the queues or exchanges of the whole cluster.
@@ -282,6 +286,8 @@ export interface AppControl {
   ledQueues(): Iterable<LeaderQueueState>
   /** The numbers of this node's open queues, and of its dormant MQTT sessions that have messages. */
   queueActivity(): { readonly openCount: number; readonly dormantSessionBacklogs: number }
+  /** The messages that queues have recently discarded on this node, by queue and cause. */
+  discards(wallMs: number): readonly Discards[]
   /** The damage in this node's stream replicas that no other replica has repaired. */
   streamDamage(): readonly StreamDamageFacts[]
   futureStreams(): readonly FutureStream[]
@@ -306,6 +312,8 @@ export interface AppControl {
   leaderQueue(uid: QueueUid): LeaderQueue | undefined
   /** Peeks at the messages of a queue that this node leads. */
   messages(uid: QueueUid): MessagePeek | undefined
+  /** Scans a queue that this node leads. Undefined if the queue is known to be empty. */
+  scanMessages(record: QueueRecord): MessageScan | undefined
 
   /** The remaining methods work on any node, through the queue's handle. */
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>>
@@ -358,6 +366,8 @@ export interface NodeControl {
   lastMetadata(): Promise<Metadata | undefined>
   /** The messages that wait in this node's files for republishing. Empty unless the application is stopped. */
   savedOnDisk(): Promise<readonly SavedOnDisk[]>
+  /** True if a standalone node has no message, and no durable object besides those of `load_definitions`. */
+  hasOnlyConfiguredData(): Promise<boolean>
   /** Application stopped. Leaves the cluster, wipes the data and joins again. */
   changeRole(role: MemberRole): Promise<Result<'changed' | 'same', ChangeRoleRefusal>>
   /** Application stopped. Wipes this node, then makes it a member. `seed` may end in `:port` (its inter-node port). */

@@ -9,6 +9,7 @@ import type { OwnVitals, ProposalFilter } from '@warren/cluster'
 import { SettingsComparison } from '@warren/cluster'
 import { type Config, defaultMessageMemory } from '@warren/config'
 import { present, type RefusalHistory, type Result, type Scheduler } from '@warren/kernel'
+import { proposerName } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
   decompress,
@@ -30,6 +31,7 @@ import type { MessageLog } from '@warren/storage'
 import type { StreamOptions } from '@warren/streams'
 import { openExporter, type SpanOutlet } from '@warren/tracing'
 import { ExchangeLog } from '../auditing/exchange-log.ts'
+import { watchOwnChanges } from '../auditing/own-changes.ts'
 import type { RaftSource } from '../lifecycle/raft-source.ts'
 import {
   type ApplicationCore,
@@ -93,6 +95,8 @@ export interface ApplicationOptions extends Pick<CoreOptions, NodeOption> {
   readonly certificates: ClientCertificates
   readonly plugins: EnabledPlugins
   readonly noteLogin: BrokerOptions['noteLogin']
+  /** Receives every change that this node proposes or reports. */
+  readonly noteChange?: BrokerOptions['noteChange']
   readonly logControl: LogControl
   readonly scheduler: Scheduler
   readonly refusalHistory: RefusalHistory
@@ -161,9 +165,13 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
 }
 
 function coreOptions(options: ApplicationOptions, definitions: () => DefinitionMemory | undefined): CoreOptions {
-  const { config, self } = options
+  const { config, self, noteChange } = options
   return {
     ...options,
+    onMetadata: (service) => {
+      if (noteChange !== undefined) watchOwnChanges(service, proposerName(self.id, self.incarnation), noteChange)
+      options.onMetadata(service)
+    },
     clock: NODE_CLOCK,
     timers: NODE_TIMERS,
     random: NODE_RANDOM,
@@ -194,7 +202,7 @@ function coreOptions(options: ApplicationOptions, definitions: () => DefinitionM
 
 /** Opens the broker with its authentication backends, its span exporter and its resource alarms. */
 function openServices(
-  { config, self, log, limits, noteLogin, scheduler, refusalHistory }: ApplicationOptions,
+  { config, self, disk, log, limits, noteLogin, noteChange, scheduler, refusalHistory }: ApplicationOptions,
   { metadata, raft, messageLog, streams, openBroker }: StoredParts,
   onStop: OnStop,
   openExternal: typeof openBackends | undefined,
@@ -218,11 +226,12 @@ function openServices(
     secrets: NODE_SECRETS,
     decompress,
     noteLogin,
+    noteChange,
     refusalHistory,
     scheduler,
   })
   routes.forget = () => broker.directory.changed()
-  const stores = storesOf(messageLog, streams, raft)
+  const stores = storesOf(messageLog, streams, raft, disk)
   const vhosts = new VhostPressure({ broker, metadata, clock: NODE_CLOCK, log })
   const watermarkChanged = (bytes: number): void => {
     if (config.isMessageMemoryDerived) messageLog.paging.setMemoryBytes(defaultMessageMemory(bytes))
@@ -286,7 +295,12 @@ export function proposalRulesOf(config: Config) {
   return { filters: proposalFiltersOf(config, () => undefined), countsAllVhosts }
 }
 
-function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSource): Stores {
+function storesOf(
+  messages: MessageLog,
+  { store }: StreamOptions,
+  raft: RaftSource,
+  disk: ApplicationOptions['disk'],
+): Stores {
   return {
     get memoryBytes() {
       return messages.memoryBytes + store.memoryBytes
@@ -298,7 +312,7 @@ function storesOf(messages: MessageLog, { store }: StreamOptions, raft: RaftSour
       return messages.isIndexFull
     },
     get isDiskFull() {
-      return messages.isDiskFull || store.isDiskFull || raft.isDiskFull()
+      return messages.isDiskFull || store.isDiskFull || raft.isDiskFull() || disk.isWaitingForSpace === true
     },
     get isMetadataFull() {
       return raft.isReserveInUse()

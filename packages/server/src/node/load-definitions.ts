@@ -5,9 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Config } from '@warren/config'
 import type { Log, VhostName } from '@warren/kernel'
-import { IMPORTED_DEFINITIONS, nodeGroupCount } from '@warren/model'
+import { actorOf, IMPORTED_DEFINITIONS, INTERNAL_USER, nodeGroupCount } from '@warren/model'
 import {
   type AppControl,
+  actAs,
   actionErrorText,
   CLUSTER_TAGS,
   checkDefinitions,
@@ -29,6 +30,8 @@ interface LoadOptions {
   readonly log: Log
   /** Ends an import that waits for a quorum. */
   readonly signal: AbortSignal
+  /** Receives the hash of the files of `load_definitions`. */
+  readonly onRead?: (fileHash: string) => void
 }
 
 /** The queues and bindings have been skipped. Apply the topology again once `isWaiting` returns false. */
@@ -53,6 +56,7 @@ export async function applyConfiguredTopology(
   const { definitionsFile: path, skipsUnchangedDefinitions, targetClusterSize } = config
   if (path === undefined) return undefined
   const { files, hash: value } = await readDefinitions(path, log)
+  options.onRead?.(value)
   const imported = [...app.metadata.parameters()].find(({ component }) => component === IMPORTED.component)
   if (skipsUnchangedDefinitions && imported?.value === value) {
     log.info('definitions unchanged: import skipped', { path })
@@ -143,13 +147,15 @@ async function readDefinitions(
 }
 
 /** Like the rest of a start, the import waits for a quorum. */
-async function importAll(
+export async function importAll(
   place: ImportPlace,
   files: readonly DefinitionsFile[],
-  { log, signal, vhost }: LoadOptions & ImportOptions,
+  { log, signal, vhost, user }: LoadOptions & ImportOptions,
 ): Promise<void> {
+  const actor = actorOf({ user: INTERNAL_USER, protocol: 'config', client: 'load_definitions' })
   for (;;) {
-    const outcome = await importFiles(place, files, vhost === undefined ? {} : { vhost })
+    const options = { ...(vhost !== undefined && { vhost }), ...(user !== undefined && { user }) }
+    const outcome = await actAs(actor, () => importFiles(place, files, options))
     if (outcome.ok) {
       for (const [at, { name: file }] of files.entries()) {
         for (const warning of outcome.value[at] ?? [])

@@ -1,8 +1,10 @@
 /** Implements operators' requests to the running application on the metadata service and the broker, as promises. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Credentials, LoginError, Principal } from '@warren/auth'
 import { BackupService } from '@warren/backup'
 import {
+  type Discards,
   type FutureStream,
   IDLE_STATISTICS,
   type LeaderQueue,
@@ -20,15 +22,26 @@ import {
   jsonPayload,
   type MetadataService,
   type Peer,
+  type ProposeOutcome,
   type RequestType,
   type Unavailable,
 } from '@warren/cluster'
 import { fail, type Incarnation, type NodeId, type NodeName, ok, type QueueUid, type Result } from '@warren/kernel'
-import type { Command, CommandOk, DomainError, Metadata, QueueRecord, UserRecord } from '@warren/model'
+import {
+  type Command,
+  type CommandOk,
+  commandSubject,
+  type DomainError,
+  type Metadata,
+  type QueueRecord,
+  queueSubject,
+  type UserRecord,
+} from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
   type AppControl,
   type ClientControl,
+  currentActor,
   type FederationControl,
   Jobs,
   LastSizes,
@@ -54,6 +67,8 @@ const ANY_JSON = jsonPayload<Json>(() => true)
 /** The request type of ctl queries between members. Each action replaces the timeout with its own. */
 const CTL_REQUEST: RequestType<Json, Json> = { name: 'ctl', question: ANY_JSON, answer: ANY_JSON, timeoutMs: 5_000 }
 const BARRIER_MS = 2_000
+/** A destroyed socket closes in the next turn, but its remaining input may wait behind an alarm. */
+const DROP_MS = 5_000
 const PRIMARY_UNREACHABLE: Unavailable = { kind: 'unavailable', text: 'the primary site is unreachable' }
 
 interface RunningAppOptions {
@@ -95,6 +110,7 @@ export class RunningApp implements AppControl {
       metadata,
       broker,
       retained,
+      currentActor,
       clock,
       timers: this.timers,
     })
@@ -108,7 +124,7 @@ export class RunningApp implements AppControl {
     answerPeers(application.metadata, CTL_REQUEST, (query, answer) => {
       // Answering the query and encoding a very large answer may both throw.
       const respond = async () => answer(ok(await answerPeer(query)))
-      respond().catch((error: unknown) => answer(fail(error instanceof Error ? error.message : String(error))))
+      respond().catch((error: unknown) => answer(fail(Error.isError(error) ? error.message : String(error))))
     })
   }
 
@@ -162,13 +178,33 @@ export class RunningApp implements AppControl {
     return new Promise((resolve) => broker.stopClients(resolve))
   }
 
+  /** Closes every client connection without a closing handshake. Resolves when the node has released them. */
+  async dropConnections(): Promise<void> {
+    const { broker } = this.#application
+    const serials = new Set(broker.listConnections().map(({ serial }) => serial))
+    broker.destroyConnections('closedByOperator')
+    const deadlineMs = performance.now() + DROP_MS
+    while ([...broker.eachConnection(serials)].length > 0 && performance.now() < deadlineMs) await sleep(1)
+    await this.barrier() // The connections' exclusive queues are deleted by then.
+  }
+
   stop(): Promise<void> {
     this.#isStopping = true
     return this.#application.stop()
   }
 
-  propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
-    return new Promise((resolve) => this.#application.metadata.propose(command, resolve))
+  get changes(): AppControl['changes'] {
+    return this.#application.broker.changes
+  }
+
+  async propose(command: Command): Promise<Result<CommandOk, DomainError | Unavailable>> {
+    const actor = currentActor()
+    const { metadata } = this.#application
+    const outcome = await new Promise<ProposeOutcome>((resolve) => metadata.propose(command, resolve, { actor }))
+    if (outcome.ok || actor === undefined) return outcome
+    const subject = commandSubject(command, this.metadata)
+    if (subject !== undefined) this.changes.report(subject, { actor }, outcome.error.kind)
+    return outcome
   }
 
   barrier(): Promise<Result<void, Unavailable>> {
@@ -346,6 +382,7 @@ export class RunningApp implements AppControl {
     const queue = directory.observe(uid)
     const syncing = queue?.mirrors?.syncedCount
     const recent = directory.counts.trends.recent(uid)
+    const deaths = directory.counts.deaths.of(uid)
     const isReplicated = record.settings.type === 'quorum' || record.mirrors.length > 0
     // A list may cover ten thousand queues, and a spread costs several times as much as `Object.assign`.
     return Object.assign(
@@ -355,6 +392,7 @@ export class RunningApp implements AppControl {
       syncing === undefined ? undefined : { syncing },
       queue?.mirrors?.isMovePaused === true ? { isMovePaused: true } : undefined,
       recent === undefined ? undefined : { recent },
+      deaths === undefined ? undefined : { deaths },
       exclusion,
       isReplicated && queue !== undefined ? { replication: queue.replication() } : undefined,
     )
@@ -373,6 +411,10 @@ export class RunningApp implements AppControl {
   queueActivity(): ReturnType<AppControl['queueActivity']> {
     const { openCount, counts } = this.#application.broker.directory
     return { openCount, dormantSessionBacklogs: counts.dormantBacklogs.sessionCount }
+  }
+
+  discards(wallMs: number): readonly Discards[] {
+    return this.#application.broker.directory.counts.deaths.discards(wallMs)
   }
 
   streamDamage(): readonly StreamDamageFacts[] {
@@ -401,15 +443,41 @@ export class RunningApp implements AppControl {
     return record === undefined || directory.isBlank(record) ? undefined : directory.localQueue(uid)?.operator.peek()
   }
 
+  scanMessages(record: QueueRecord): ReturnType<AppControl['scanMessages']> {
+    const { directory } = this.#application.broker
+    return directory.isBlank(record) ? undefined : directory.scan(record.uid)
+  }
+
   queueConsumers(record: QueueRecord): Promise<Result<readonly QueueConsumerFacts[], QueueError>> {
     return new Promise((resolve) => this.#application.broker.directory.get(record).consumers(resolve))
   }
 
-  deleteQueue(
+  /** False if every queue of the cluster has reported that it is empty. */
+  async mayHaveMessages(): Promise<boolean> {
+    const { directory } = this.#application.broker
+    for (const record of [...this.metadata.queues()]) {
+      if (record.leader === this.#self && directory.isIdle(record)) continue
+      const statistics = await new Promise<Result<QueueStatistics, QueueError>>((resolve) =>
+        directory.get(record).statistics(resolve),
+      )
+      if (!statistics.ok) return true
+      const { messagesReady, messagesUnacknowledged, messagesDelayed = 0, messagesDeadLettered = 0 } = statistics.value
+      if (messagesReady + messagesUnacknowledged + messagesDelayed + messagesDeadLettered > 0) return true
+    }
+    return false
+  }
+
+  async deleteQueue(
     record: QueueRecord,
     options: { readonly ifUnused: boolean; readonly ifEmpty: boolean },
   ): Promise<Result<number, QueueError>> {
-    return new Promise((resolve) => this.#application.broker.directory.get(record).delete(options, resolve))
+    const initiator = { actor: currentActor() }
+    const queue = this.#application.broker.directory.get(record)
+    const outcome = await new Promise<Result<number, QueueError>>((resolve) =>
+      queue.delete({ ...options, initiator }, resolve),
+    )
+    if (!outcome.ok) this.changes.report(queueSubject('delete', record), initiator, outcome.error.kind)
+    return outcome
   }
 
   purgeQueue(record: QueueRecord): Promise<Result<number, QueueError>> {
@@ -435,7 +503,7 @@ async function opened(opening: Promise<void>): Promise<Result<void, Unavailable>
     await opening
     return ok(undefined)
   } catch (error) {
-    return fail({ kind: 'unavailable', text: error instanceof Error ? error.message : String(error) })
+    return fail({ kind: 'unavailable', text: Error.isError(error) ? error.message : String(error) })
   }
 }
 
@@ -446,7 +514,7 @@ export function membershipControl(service: MetadataService): MembershipControl {
       return service.current
     },
     barrier: () => new Promise((resolve) => service.barrier((error) => resolve(error ? fail(error) : ok(undefined)))),
-    forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve)),
+    forgetMember: (id) => new Promise((resolve) => service.forget(id, resolve, { actor: currentActor() })),
   }
 }
 
@@ -469,6 +537,7 @@ function sightOf(queue: ObservedQueue, { directory, transactions }: Broker): Lea
     isRateLimited: queue.isRateLimited(directory.publishing.clock.nowMs()),
     isOneServed: record.settings.singleActiveConsumer,
     lost: queue.lostMessages(),
+    deadLetterArrivals: directory.counts.deaths.arrivalsOf(queue.uid),
     transactions: transactions.of(queue.uid)?.summary,
     blockingQueues: blocking.flatMap((uid) => directory.publishing.metadata.current.queueByUid(uid)?.name ?? []),
   }

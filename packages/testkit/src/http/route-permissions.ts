@@ -133,8 +133,11 @@ const BY_TAG: readonly Row[] = [
     GET /findings
     GET /vhosts/:vhost/findings
     GET /workload
+    GET /changes
+    GET /changes/:vhost
     GET /refusals
     GET /refusals/:vhost
+    GET /vhosts/:vhost/messages
     GET /vhost-resources
     GET /vhost-resources/:vhost
     GET /applications

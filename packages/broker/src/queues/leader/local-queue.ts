@@ -387,6 +387,10 @@ export class LocalQueue {
     }
     const { bodyBytes, ttlMs, selected, runLength } = message
     if (selected === 0) this.#dependencies.messageLog.countFor(this.uid, message.runRecordBytes, runLength)
+    if (message.isDeadLetter) {
+      const { counts, time } = this.#dependencies
+      counts.deaths.received(this.uid, message, this.machine.readyCount, time.wallMs)
+    }
     const priority = priorityLevel(message.priority, this.#record.settings.hasStrictPriorities === true)
     if (isOverflow) {
       this.machine.enqueueRefused(position, bodyBytes, flags)
@@ -451,8 +455,9 @@ export class LocalQueue {
       const waiting = readyCount + delayed.size + this.pump.blockedDeadLetterCount
       const obstacle = this.#closedWith ?? obstacleTo(options, waiting, this.consumerRegistry.userCount)
       const cause = options.ifUnused || options.ifEmpty ? 'unused' : 'wanted'
+      const answer = (result: Result<void, QueueError>): void => done(result.ok ? ok(this.readyWhenClosed) : result)
       if (obstacle !== undefined) done(fail(obstacle))
-      else this.#deletion.begin(cause, (result) => done(result.ok ? ok(this.readyWhenClosed) : result))
+      else this.#deletion.begin(cause, answer, undefined, options.initiator)
     })
   }
 

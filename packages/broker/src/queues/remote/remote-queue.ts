@@ -5,7 +5,7 @@
  */
 import type { ByteReader } from '@warren/codec'
 import { fail, type LogIndex, type NodeId, ok, type QueueUid, type Result } from '@warren/kernel'
-import { isLeaderAlone, isTransactionQueue, type QueueRecord } from '@warren/model'
+import { encodeInitiator, isLeaderAlone, isTransactionQueue, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate, Lease } from '@warren/resources'
 import type {
   BrowsedPage,
@@ -175,6 +175,7 @@ export class RemoteQueue implements QueueOperations {
       answered((reader) => reader.u64(), done),
       DELETE_TIMEOUT_MS,
       flags,
+      options.initiator && encodeInitiator(options.initiator),
     )
   }
 
@@ -190,8 +191,8 @@ export class RemoteQueue implements QueueOperations {
     this.#ask(KIND_CONSUMERS, answered(readConsumerFacts, done))
   }
 
-  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
-    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, flags))
+  #ask(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number, tail?: Uint8Array): void {
+    this.#afterPublishes(() => this.#askNow(kind, request, timeoutMs, flags, tail))
   }
 
   /** A request must not overtake earlier publishes. */
@@ -200,9 +201,15 @@ export class RemoteQueue implements QueueOperations {
     else this.resendBuffer.afterPublishes(action)
   }
 
-  #askNow(kind: number, request: PendingRequest, timeoutMs = REQUEST_TIMEOUT_MS, flags?: number): void {
+  #askNow(
+    kind: number,
+    request: PendingRequest,
+    timeoutMs = REQUEST_TIMEOUT_MS,
+    flags?: number,
+    tail?: Uint8Array,
+  ): void {
     if (this.isDown) request.failed({ kind: 'leaderDown' })
-    else this.client.ask(kind, this.uid, request, timeoutMs, flags)
+    else this.client.ask(kind, this.uid, request, timeoutMs, flags, tail)
   }
 }
 

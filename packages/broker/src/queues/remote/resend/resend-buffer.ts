@@ -132,7 +132,7 @@ export class ResendBuffer implements GateWaiter {
   }
   /** Whether a publish is sent, or buffered until it can be. */
   get takesPublishes(): boolean {
-    return this.#target !== undefined || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
+    return this.#hasTarget || (this.#mayFindLeader && !this.#hasGivenUp) || this.#areSessionsGone
   }
   /** RESEND-5. Whether a publish is confirmed without being sent. */
   get discardsPublishes(): boolean {
@@ -181,7 +181,7 @@ export class ResendBuffer implements GateWaiter {
       return
     }
     if (!this.takesPublishes) {
-      this.#refuse(tracker, seqNo)
+      this.#refuse(tracker, seqNo, message)
       return
     }
 
@@ -342,6 +342,12 @@ export class ResendBuffer implements GateWaiter {
     else if (this.gate.isShut) this.#awaitCapacity()
   }
 
+  /** RESEND-6. A suspended buffer has missed the break of its lane. */
+  get #hasTarget(): boolean {
+    if (this.#isSuspended && this.#target?.kind === 'peer') return this.#resendBuffers.peer(this.leader) !== undefined
+    return this.#target !== undefined
+  }
+
   /** RESEND-7. The answers to other buffers of the vhost may open this buffer's gate. */
   #awaitCapacity(): void {
     if (this.#resendBuffers.isFullFor(this.#vhostPart)) this.#vhostPart.waiting.add(this)
@@ -476,8 +482,8 @@ export class ResendBuffer implements GateWaiter {
     return { cause, queue: this.#record }
   }
 
-  #refuse(tracker: ConfirmParts | undefined, seqNo: number): void {
-    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure('leaderUnreachable'))
+  #refuse(tracker: ConfirmParts | undefined, seqNo: number, message?: MessageRef): void {
+    failPart(this.#resendBuffers.refusals, tracker, seqNo, this.#failure('leaderUnreachable'), message)
   }
 
   /** Without a `failure`, the publishes are confirmed. */
@@ -490,12 +496,14 @@ export class ResendBuffer implements GateWaiter {
     if (answerGate !== undefined) window?.gate.forget(this)
 
     for (let sequence = Math.max(from, unconfirmed.oldest); sequence < Math.min(to, unconfirmed.next); sequence += 1) {
+      const message = failure === undefined ? undefined : unconfirmed.contentOf(sequence)
       if (!unconfirmed.take(sequence)) continue
-      const { takenTracker, takenSeqNo } = unconfirmed
+      const { takenTracker, takenSeqNo, takenBytes } = unconfirmed
       unconfirmed.takenTracker = undefined // It would keep a closed connection in memory.
-      this.#resendBuffers.release(this.#vhostPart, unconfirmed.takenBytes)
-      if (failure !== undefined) failPart(this.#resendBuffers.refusals, takenTracker, takenSeqNo, failure)
-      else takenTracker?.partDone(takenSeqNo)
+      // The release may resume a publisher, whose next message overwrites the content. So a failure is reported first.
+      if (failure !== undefined) failPart(this.#resendBuffers.refusals, takenTracker, takenSeqNo, failure, message)
+      this.#resendBuffers.release(this.#vhostPart, takenBytes)
+      if (failure === undefined) takenTracker?.partDone(takenSeqNo)
     }
     window?.leave()
     answerGate?.open()

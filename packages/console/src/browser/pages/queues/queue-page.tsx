@@ -29,6 +29,7 @@ import { exchangePart, hashOf } from '../../text/address.ts'
 import { bytesText, counted, countText, isKnown, rateText } from '../../text/amounts.ts'
 import { parseStorageQueue, type StorageQueue } from '../../text/storage-queue-name.ts'
 import { durationText } from '../../text/times.ts'
+import { DeletionNotice } from '../changes/deletion-notice.tsx'
 import { BindForm, BindingTable } from '../exchanges/bindings.tsx'
 import { PublishForm } from '../exchanges/publish-form.tsx'
 import { QueueDiagnosis } from '../findings/findings.tsx'
@@ -74,6 +75,7 @@ export function QueuePage({ vhost, name }: ObjectName): JSX.Element {
           )
         }
       />
+      {error?.status === 404 ? <DeletionNotice vhost={vhost} name={name} /> : null}
       <LoadState value={queue} error={error} what={`queue ${name}`} name={name} />
       {queue === undefined ? null : <Parts queue={queue} permissions={permissions} />}
     </>
@@ -404,6 +406,14 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
             Recent events
           </a>,
         ],
+        [
+          'Changes',
+          <a key="c" href={hashOf(['changes'], { vhost, name: queue.name })}>
+            History
+          </a>,
+        ],
+        ['Dropped', reasonsText(queue.messages_dropped)],
+        ['Dead-lettered', reasonsText(queue.messages_dead_lettered)],
         ['Arguments', <Arguments key="a" table={queue.arguments} />],
         ['Policy', policy ? link(policy) : <span class="quiet">none</span>],
         operators ? ['Operator policy', link(operators, 'operator')] : undefined,
@@ -413,6 +423,14 @@ function Settings({ queue }: { readonly queue: Queue }): JSX.Element {
       ]}
     />
   )
+}
+
+/** Undefined if all counts are 0. */
+function reasonsText(counts: Readonly<Record<string, number>> = {}): string | undefined {
+  const texts = Object.entries(counts).flatMap(([reason, count]) =>
+    count === 0 ? [] : `${reason}: ${countText(count)}`,
+  )
+  return texts.length === 0 ? undefined : texts.join(', ')
 }
 
 function policyFacts({

@@ -203,7 +203,7 @@ export class PeerClient implements ConsumerPeer {
 
   #publishSelected(count: number, message: MessageRef, tracker: ConfirmParts | undefined, seqNo: number): void {
     if (!this.#lane.isOpen) {
-      failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' })
+      failPart(this.#refusals, tracker, seqNo, { cause: 'leaderUnreachable' }, message)
       return
     }
     if (message.mayWait) this.#replay.publish(this.#targets, count, message, tracker, seqNo)
@@ -288,14 +288,25 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_CONSUME)
   }
 
-  /** Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. */
-  ask(kind: number, uid: QueueUid, request: PendingRequest, timeoutMs: number, flags?: number): void {
+  /**
+   * Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. A
+   * leader of an earlier release ignores `tail`.
+   */
+  ask(
+    kind: number,
+    uid: QueueUid,
+    request: PendingRequest,
+    timeoutMs: number,
+    flags?: number,
+    tail?: Uint8Array,
+  ): void {
     if (!this.#lane.isOpen) {
       request.failed(LEADER_DOWN)
       return
     }
     const body = this.#begin(request, uid, timeoutMs)
     if (flags !== undefined) body.u8(flags)
+    if (tail !== undefined) body.bytes(tail)
     this.#send(kind)
   }
 

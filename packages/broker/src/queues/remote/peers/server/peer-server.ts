@@ -28,7 +28,16 @@
  */
 
 import { ByteReader, readU16, readU32, readU64 } from '@warren/codec'
-import { type LogIndex, MessageRef, type NodeId, type QueueUid, type Refusals, type Result } from '@warren/kernel'
+import {
+  type LogIndex,
+  MessageRef,
+  type NodeId,
+  type QueueUid,
+  type Refusals,
+  type RefusedMessage,
+  type Result,
+} from '@warren/kernel'
+import { decodeInitiator } from '@warren/model'
 import { SettleRanges } from '@warren/queue'
 import type { FlowGate, GateWaiter } from '@warren/resources'
 import { type ConfirmParts, failPart, type PartFailure } from '../../../../confirm-parts.ts'
@@ -179,8 +188,11 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     this.#scheduleFlush()
   }
 
-  partFailed(sequence: number, failure: PartFailure): void {
+  partFailed(sequence: number, failure: PartFailure, message?: RefusedMessage): void {
     if (this.#isClosed || !this.#parts.failed(sequence)) return
+    // The peer records the nack, but has kept no copy of the message.
+    const { cause, queue, limit: detail } = failure
+    if (message !== undefined) this.#refusals.record({ cause, outcome: 'nack', queue, detail, count: 0 }, message)
     this.#refused.add(sequence, encodeFailure(failure))
     this.#scheduleFlush()
   }
@@ -251,9 +263,9 @@ export class PeerServer implements ConfirmParts, GateWaiter {
     }
     const { failure } = targets
     const parts = this.#publisher.publishTo(targets, message)
-    message.dropSource()
-    if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure)
+    if (failure !== undefined) failPart(this.#refusals, isAnswered ? this : undefined, sequence, failure, message)
     else if (isAnswered) this.#parts.await(this, sequence, parts)
+    message.dropSource()
     this.considerFlow()
     return failure === undefined ? 'accepted' : 'refused'
   }
@@ -357,7 +369,10 @@ export class PeerServer implements ConfirmParts, GateWaiter {
       case KIND_DELETE: {
         const flags = reader.u8()
         const options = { ifUnused: (flags & DELETE_IF_UNUSED) !== 0, ifEmpty: (flags & DELETE_IF_EMPTY) !== 0 }
-        queue.delete(options, (result) => this.#answers.result(id, result, (count, body) => body.u64(count)))
+        const initiator = reader.remaining > 0 ? decodeInitiator(reader.bytes(reader.remaining)) : undefined
+        queue.delete({ ...options, initiator }, (result) =>
+          this.#answers.result(id, result, (count, body) => body.u64(count)),
+        )
         break
       }
       case KIND_STATISTICS:
