@@ -1,7 +1,7 @@
 /**
- * Bounds the TLS handshakes in progress, each of which lasts until the node has answered the client's login. The node may
- * sign faster than a later step completes, for example on an overloaded client host or LDAP server. All clients then
- * advance together, time out together, and retry, so that none ever connects.
+ * Bounds the TLS handshakes in progress, each of which lasts until the node has answered the client's login. The node
+ * may sign faster than a later step completes, for example on an overloaded client host or LDAP server. All clients
+ * then advance together, time out together, and retry, so that none ever connects.
  *
  * TLSLIMIT-1 An address has no bound until many of its clients in a row have given up after the node's signature. So
  * distant clients, health checks and refused logins delay no client.

@@ -81,7 +81,7 @@ export class HandshakeQueue {
     this.#enqueue(this.#watch(socket))
   }
 
-  /** Like `add`, within the bound of `HandshakeLimiter`. Call the result when the node has accepted or refused the client. */
+  /** Like `add`, within the bound of `HandshakeLimiter`. Call the result when the node has answered the login. */
   addUntilLogin(socket: Socket, address: string): () => void {
     const waiting = this.#watch(socket)
     const slot = this.#limiter.enter(address, () => this.#enqueue(waiting))

@@ -1,7 +1,7 @@
 /**
  * A listener's accepted sockets that wait for an I/O thread. Without threads, handshakes slow the accepting, so a crowd
- * waits in the system's backlog. This list takes that part, or the limits on unauthenticated connections would refuse the
- * crowd. As in the backlog, the sockets are not read: `HandshakeQueue` later skips those whose clients have gone.
+ * waits in the system's backlog. This list takes that part, or the limits on unauthenticated connections would refuse
+ * the crowd. As in the backlog, the sockets are not read: `HandshakeQueue` later skips those whose clients have gone.
  */
 import { descriptorLimit } from '@warren/platform'
 import { WaitingList } from '@warren/platform/client-sockets'

@@ -5,7 +5,7 @@ import type { MessagePort } from 'node:worker_threads'
 import { hasFreeDescriptors } from '@warren/platform/client-sockets'
 import { SLICE_BYTES } from '../tls/sliced-encryption.ts'
 
-/** A transfer needs one. The others are for a transfer back, and for the threads that open files or sockets meanwhile. */
+/** A transfer needs one. The others are for a transfer back, and for threads that open files or sockets meanwhile. */
 const TRANSFER_DESCRIPTORS = 8
 /** Why a socket has closed if `transferSocket` returns false. */
 export const TRANSFER_FAILURE =

@@ -183,6 +183,20 @@ test('a crowd waits for the threads instead of being refused at the limit on una
   expect(refusals).toEqual([])
 }, 120_000)
 
+test('sockets that wait for a thread do not count towards max_connections, and time out', async () => {
+  const connections = { max: 2, open: 0 }
+  const { port, threads, refusals } = await listen({ tls: { ...openTls(), handshakeMs: 200 }, connections })
+  vi.spyOn(threads, 'hasTime', 'get').mockReturnValue(false)
+  const isFarBelowLimits = vi.spyOn(PreLoginLimiter.prototype, 'isFarBelowLimits', 'get').mockReturnValue(false)
+  onTestFinished(() => isFarBelowLimits.mockRestore())
+
+  for (let i = 0; i < 3; i += 1) track(connect(port, '127.0.0.1'))
+  await until(() => refusals.length === 3)
+
+  expect(refusals.map(({ cause }) => cause)).toEqual(Array(3).fill('handshakeTimeout'))
+  expect(threads.waitingBudget.count).toBe(0)
+})
+
 test('silent TLS clients are still refused at that limit', async () => {
   const { port, refusals } = await listen({ tls: openTls() }, { limit: 20 })
   for (let i = 0; i < 25; i += 1) track(connect(port, '127.0.0.1'))

@@ -5,8 +5,8 @@
  * not passed to the operating system is charged to `output`.
  * THREADMEMORY-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
  * or whose client does not read, then holds little more than it would on the main thread.
- * THREADMEMORY-3 A window is exceeded by one read, so it cannot bound many paused connections. A thread therefore stops reading
- * a connection whose pause lasts, and at once while the input window is at its minimum.
+ * THREADMEMORY-3 A window is exceeded by one read, so it cannot bound many paused connections. A thread therefore stops
+ * reading a connection whose pause lasts, and at once while the input window is at its minimum.
  */
 import type { Account, Lease } from '@warren/resources'
 import { RECORD_BYTES_MAX } from './ring.ts'
@@ -21,7 +21,7 @@ const SHARE_PART = 1 / 8
 const WINDOW_PART = 1 / 4
 /** More than the socket buffers hold. Such readers have a second part, so that stalled clients do not slow them down. */
 const PROVEN_BYTES = 16_777_216
-/** Unless memory is scarce, blocks have these sizes, so that they are at most four times their input and can be reused. */
+/** Unless memory is scarce, blocks have these sizes, so that they can be reused. */
 const BLOCK_BYTES = [4_096, 16_384, 65_536, RECORD_BYTES_MAX] as const
 const POOLED_BLOCKS_MAX = 8
 
