@@ -41,6 +41,8 @@ test('force_boot on a node that waits lets it go on alone; the others follow it 
   const users = await first.mustCtl('-s', 'list_users')
   expect(users).toMatch(/^before\t/m)
   expect(users).toMatch(/^after\t/m)
+  const changes = await first.mustCtl('list_changes', '-s', '--kind', 'cluster', 'user', 'detail')
+  expect(changes).toContain('rmq-cli\tforced start\n')
 })
 
 test('a node that has lost the others for good says what helps, and serves once it is forced', async () => {
@@ -82,6 +84,7 @@ test('forget_cluster_node --offline on a node whose process is down, for one tha
   second.start()
   await second.ready()
   expect(await second.mustCtl('list_queues', '-s', 'name')).toBe('stays\n')
+  expect(await second.mustCtl('list_changes', '-s', '--action', 'delete', '--name', ONE, 'user')).toBe('rmq-cli\n')
   expect(await clusterStatus(second)).toEqual({ disc: [TWO], ram: [], running: [TWO] })
   first.start()
   expect(await first.exited()).toBe(69)

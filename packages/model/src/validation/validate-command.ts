@@ -11,6 +11,7 @@ import { decodeProposal, encodeProposal } from '../encoding/proposal-encoding.ts
 import type { Command } from '../schema/command.ts'
 import type { InvalidCommand } from '../schema/domain-error.ts'
 import { exceededLimit, invalid } from './command-limits.ts'
+import { isPlainCommand } from './plain-command.ts'
 import { integerProblem, tableProblem, textProblem } from './value-problems.ts'
 
 /** Eight times the default AMQP frame size. Every node keeps a command in memory and in its Raft log. */
@@ -22,20 +23,25 @@ const WRONG_TYPE = 'has a value of the wrong type'
 /** Returns the command in normal form: exactly as every node will decode it. Never throws. */
 export function validateCommand(given: Command): Result<Command, InvalidCommand> {
   const decoded = encodedAndDecoded(given)
-  if (!decoded.ok) return decoded
-  const problem = exceededLimit(decoded.value)
-  return problem === undefined ? decoded : fail(problem)
+  return decoded.ok ? withinLimits(decoded.value) : decoded
+}
+
+function withinLimits(command: Command): Result<Command, InvalidCommand> {
+  const problem = exceededLimit(command)
+  return problem === undefined ? ok(command) : fail(problem)
 }
 
 /**
- * Remembers its results, because a client's command is validated twice in a row: to evaluate it, and to propose it.
- * Commands are immutable, so the same object has the same result (VALIDATE-2).
+ * Caches the result of each trial encoding, because a client's command is validated twice in a row: to evaluate it, and
+ * to propose it. Commands are immutable, so the same object has the same result (VALIDATE-2). A plain command needs no
+ * trial encoding, and is not cached.
  */
 export class CommandValidator {
   /** Weak, because a large command and its result take megabytes that no memory account covers. */
   readonly #results = new WeakMap<Command, Result<Command, InvalidCommand>>()
 
   validate(given: Command): Result<Command, InvalidCommand> {
+    if (isPlainCommand(given)) return withinLimits(given)
     return this.#results.getOrInsertComputed(given, validateCommand)
   }
 }

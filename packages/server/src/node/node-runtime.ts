@@ -12,7 +12,7 @@ import type { DuplicateRefusal, Peer, PromotionRequest, PromotionResult } from '
 import type { Config } from '@warren/config'
 import { CommandRefusal, describeLocalData, wrongState } from '@warren/control'
 import { type Log, type NodeId, type NodeName, ok, RefusalHistory, type Result, Scheduler } from '@warren/kernel'
-import type { MemberRole, Metadata, MetadataEvent } from '@warren/model'
+import { actorOf, CTL_USER, type MemberRole, type Metadata, type MetadataEvent } from '@warren/model'
 import type {
   AppState,
   ChangeRoleRefusal,
@@ -69,6 +69,7 @@ import { discoverPeers } from '../membership/peer-discovery.ts'
 import { awaitedBy, membershipControl, RunningApp } from '../operator/app-control.ts'
 import { nodeSnapshot } from '../operator/process-facts.ts'
 import type { RunningSettings } from '../operator/running-settings.ts'
+import { whyNotConfigured } from './configured-definitions.ts'
 import { definitionsHash } from './definitions-hash.ts'
 import { awaitGroup } from './group/await-group.ts'
 import type { AdditionalNodes, FirstNode } from './group/group-ports.ts'
@@ -151,7 +152,7 @@ export class NodeRuntime implements NodeControl {
       ...readPorts(options.log),
       disk: options.disk,
       identity: this.#identity,
-      hasDefinitionsFile: options.config.definitionsFile !== undefined,
+      whyNotConfigured: (metadata) => whyNotConfigured(options.config, metadata),
       hasOnlyDefaults: (metadata) => metadata.queueCount === 0 && describeLocalData(metadata, this).length === 0,
       hashOf: definitionsHash,
     })
@@ -263,11 +264,13 @@ export class NodeRuntime implements NodeControl {
     })
   }
 
-  hasOnlyConfiguredData(): Promise<boolean> {
+  whyDataIsKept(): Promise<string | undefined> {
     return this.#runner.inTurn(async () => {
       const app = this.app()
-      if (app === undefined) return this.#runner.state.kind === 'stopped' && this.#ownData.isEmpty()
-      return this.#ownData.isOnlyConfigured(app.metadata) && !(await app.mayHaveMessages())
+      if (app === undefined)
+        return this.#runner.state.kind === 'stopped' ? this.#ownData.whyNotEmpty() : 'the application is not stopped'
+      const reason = await this.#ownData.whyDefinitionsAreKept(app.metadata)
+      return reason ?? ((await app.mayHaveMessages()) ? 'the queues may have messages' : undefined)
     })
   }
 
@@ -377,7 +380,9 @@ export class NodeRuntime implements NodeControl {
     const formed = await (this.#options.firstNode?.join(this.#membership, state.stopAsked.signal) ??
       this.#discovery.prepare(state))
     if (!formed.ok) return formed
-    return ok(await takeForcedStart(this.#identity.now, this.#forcedStartFiles()))
+    const forced = await takeForcedStart(this.#identity.now, this.#forcedStartFiles())
+    // Only ctl can request a forced start.
+    return ok(forced && { ...forced, actor: actorOf({ user: CTL_USER, protocol: 'ctl' }) })
   }
 
   #start(identity: Identity, options: StartOptions): ReturnType<typeof startApplication> {
@@ -469,12 +474,8 @@ export class NodeRuntime implements NodeControl {
     const imports = this.#options.config.definitionsFile !== undefined
     if (imports && this.#discovery.isProvisional) await this.#ownData.beginImport(app.metadata)
     else if (imports && this.otherMembers.length === 0) await this.#ownData.beginStandaloneImport(app.metadata)
-    let fileHash: string | undefined
-    const onRead = (hash: string): void => {
-      fileHash = hash
-    }
-    const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal, onRead })
-    await this.#ownData.endImport(app.metadata, fileHash)
+    const pending = await applyConfiguredTopology({ node: this, app }, { ...this.#options, signal })
+    await this.#ownData.endImport(app.metadata)
     return pending
   }
 

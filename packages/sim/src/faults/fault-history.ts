@@ -16,12 +16,14 @@ import type { World } from '../world/world.ts'
  *   and for ever if it returns with another identity.
  * - `stall`: the process is frozen, or its monotonic clock has jumped.
  * - `partition`: a link of the node is cut, a firewall refuses it, or its messages are delayed.
+ * - `stopOnFullDisk`: two faults at once. The application is stopping, for any reason, and its disk is full.
  * - `degraded`: the disk or the link is slow.
  * - `hungDisk`: the disk has been throttled for longer than the pause that must only delay clients.
  * - `corruption`: the disk has corrupted or lost data, which the node may find at any later time.
  * - `recovery`: after an outage of its machine or of a majority, the node does not serve yet, the cluster counts it as down, or
  *   the sides of a partition have yet to merge.
  * - `laneBreak`: of a pair of nodes. Their data lane was broken.
+ * - `sessionBreak`: of a queue. The simulator has ended the replication session of one mirror.
  * - `queueDown`, `catchUp`: of a queue. After a fault of a replica, it has no leader yet, or too few replicas in sync.
  * - `aging`: of a queue. The simulator has skipped its indexes, which stands for hours without a metadata quorum.
  */
@@ -31,11 +33,13 @@ export type Fault =
   | 'stall'
   | 'partition'
   | 'fullDisk'
+  | 'stopOnFullDisk'
   | 'degraded'
   | 'hungDisk'
   | 'corruption'
   | 'recovery'
   | 'laneBreak'
+  | 'sessionBreak'
   | 'queueDown'
   | 'catchUp'
   | 'aging'
@@ -87,6 +91,10 @@ export class FaultHistory {
     this.#world = world
     this.#cluster = cluster
     cluster.fabric.onBreak = (a, b) => this.#record('laneBreak', placeOfLane(this.placeOf(a), this.placeOf(b)))
+    cluster.fabric.onSessionBreak = (uid) => {
+      const queue = cluster.newestMetadata.queueByUid(uid)
+      if (queue !== undefined) this.#record('sessionBreak', placeOfQueue(queue))
+    }
     cluster.age.onLimitReached = (queue) => this.#record('aging', placeOfQueue(queue))
   }
 
@@ -171,6 +179,7 @@ export class FaultHistory {
     if (hasSlowDisk || network.slowLink?.processes.includes(name) === true) this.#hold('degraded', name)
     if (nowMs - state.lastWithoutThrottleMs > PAUSE_MS_MAX) this.#hold('hungDisk', name)
     if (node.isDiskFull || application?.messageLog.isDiskFull === true) this.#hold('fullDisk', name)
+    if (node.isStopping && this.had(['fullDisk'], [name], nowMs)) this.#hold('stopOnFullDisk', name)
     if (node.hasCorruptData) this.#hold('corruption', name)
   }
 

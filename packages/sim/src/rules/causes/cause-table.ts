@@ -41,6 +41,8 @@ const MERGE_MS = 4_000
 const REDELIVERY_MS = 4_000
 /** The next reservation of indexes needs a metadata quorum, which may be missing until the workload's faults end. */
 const RESERVATION_MS = 15_000
+/** A stop can be shorter than the interval at which the ledger of unconfirmed publishes looks for faults. */
+const OBSERVATION_MS = 10
 /** A message stays lost when the replica that has corrupted it is removed. */
 const WHOLE_RUN_MS = 600_000
 
@@ -76,7 +78,7 @@ export const CAUSE_TABLE = {
   failover: {
     causes: ['leaderChanged'],
     outcomes: ['nack'],
-    faults: DISCONNECTIONS,
+    faults: [...DISCONNECTIONS, 'sessionBreak'],
     on: ['node', 'replicas'],
     afterMs: DETECTION_MS,
     paragraph: ['publisher-confirms.md#publisher-confirms', 'the message may still have been stored'],
@@ -176,6 +178,14 @@ export const CAUSE_TABLE = {
     on: ['node'],
     afterMs: 0,
     paragraph: ['publisher-confirms.md#publishes-without-confirms', 'a crash loses those in memory'],
+  },
+  stopWithoutSpace: {
+    causes: ['diskFull', 'lost'],
+    outcomes: ['drop', 'loss'],
+    faults: ['stopOnFullDisk'],
+    on: ['node'],
+    afterMs: OBSERVATION_MS,
+    paragraph: ['guarantees.md#what-holds-for-a-client', 'stops without disk space for it'],
   },
 } as const satisfies Record<string, CauseRow>
 

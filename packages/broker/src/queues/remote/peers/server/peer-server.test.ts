@@ -18,6 +18,7 @@ import {
   u64,
   type WireRecord,
 } from '../../../../../test-support/wire-records.ts'
+import type { DeferredParts } from '../../../../confirm-parts.ts'
 import { AdmittedTargets } from '../../../leader/local-publisher.ts'
 import * as wire from '../../../records/wire/peer-codec.ts'
 import type { PeerConsumer } from './peer-consumer.ts'
@@ -93,6 +94,7 @@ function serve() {
   })
   const served = {
     hasProducer: () => false,
+    forward: (uids) => void events.push(`forward to ${uids}`),
     claims: {
       answer: (_uid, epoch) => (epoch === 1 ? [] : undefined),
       sessionEnded: (_queue, node, indexes) => events.push(`${node} held ${indexes}`),
@@ -149,11 +151,11 @@ describe('publishes', () => {
     expect([take(), sent()]).toEqual([enqueued, answers])
   })
 
-  test('a publish without a sequence reaches the available queues, and is neither answered nor retained', () => {
+  test('a publish without a sequence reaches or follows its queues, and is neither answered nor retained', () => {
     const { publisher, receive, sent, take } = serve()
     receive(publish(0, Q, MOVED))
     publisher.report()
-    expect([take(), sent(), publisher.lastMessage.source.length]).toEqual([['m'], [], 0])
+    expect([take(), sent(), publisher.lastMessage.source.length]).toEqual([['m', `forward to ${MOVED}`], [], 0])
   })
 
   test('a publish is nacked once, however many of its parts fail', () => {
@@ -365,6 +367,20 @@ test('a publish without a confirm is enqueued although its node has a producer (
   receive(publish(0, Q))
 
   expect(take()).toEqual(['m'])
+})
+
+test('a forwarded publish may wait, and is answered once it has arrived (PEERSERVER-7)', () => {
+  const { server, served, sent } = serve()
+  let waiting: DeferredParts
+  served.forward = (_uids, message, tracker) => {
+    waiting = message.mayWait && tracker.deferred
+    waiting.expect(0, 1)
+  }
+  server.publish(...placed(publish(1, MOVED)), true)
+  expect(sent()).toEqual([])
+
+  waiting.partDone(0)
+  expect(sent()).toEqual([settled(false)])
 })
 
 test('a publish whose parts fail in different turns is nacked once', () => {
