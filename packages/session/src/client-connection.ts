@@ -413,10 +413,11 @@ export class OpenConnection implements SessionHost {
     if (!this.countsTowardsLimits) this.login.slot?.keepOnlyClientId() // The client has left during its login.
     this.work.vhost = vhost
     this.account.enter(vhost)
-    this.sink.output.chargeTo?.(this.account.ofVhost(vhost))
+    const vhostAccount = this.account.ofVhost(vhost)
+    this.sink.output.chargeTo?.(vhostAccount)
     this.session = new OpenSession(this.#broker, this, this.login.user, vhost)
     if (this.mqtt !== undefined || this.uniqueId !== undefined) this.session.holdings.take(CLIENT_ID)
-    this.#transport.loggedIn?.()
+    this.#transport.loggedIn?.(vhostAccount)
     if (this.mqtt === undefined) this.announce(true)
     done(this.session)
   }

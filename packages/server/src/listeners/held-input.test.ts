@@ -72,10 +72,11 @@ async function sendAndClose(layer: string, port: number) {
 }
 
 let threads: IoThreads | undefined
+const account = new NodeMemory(NODE_TIMERS).open()
 const sharedThreads = new IoThreads({
   count: 1,
   movesAll: true,
-  account: new NodeMemory(NODE_TIMERS).open(),
+  account,
   log: SILENT_LOG,
   mainBusyMs: () => 0,
   hasMemoryAlarm: () => false,
@@ -119,7 +120,7 @@ async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[l
 
   const events: string[] = []
   const accept = vi.fn((transport) => {
-    if (logsIn) transport.loggedIn()
+    if (logsIn) transport.loggedIn(account)
     return {
       receive: (chunk, bytes) => events.push(chunk.toString('utf8', 0, bytes)),
       transportClosed: () => events.push('closed'),

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net'
 import type { TransportFacts } from '@warren/broker'
 import { type Cause, present } from '@warren/kernel'
+import type { Account } from '@warren/resources'
 import type { ProtocolConnection } from '@warren/session'
 import { HeaderSwitch } from './header-switch.ts'
 import type { ListenerDependencies, ListenerSpec } from './listener-spec.ts'
@@ -48,6 +49,8 @@ export class ServedClient implements SocketOwner, ThreadClient {
   /** Set while the socket is one that could move to an I/O thread. */
   #threads: IoThreads | undefined = undefined
   #busyReads = 0
+  /** Set by the login. It pays for the connection's data between the threads. */
+  #vhostAccount: Account | undefined = undefined
 
   /** The client counts towards its plugin's connection limit until its socket closes. */
   constructor(context: ListenerContext) {
@@ -154,8 +157,10 @@ export class ServedClient implements SocketOwner, ThreadClient {
 
   #createTransport(socket: ClientSocket, facts: SocketFacts): SocketTransport {
     const { spec, dependencies } = this.#context
-    const transport = new SocketTransport(socket, dependencies, this.#transportFacts(facts), () => {
+    const transport = new SocketTransport(socket, dependencies, this.#transportFacts(facts), (vhostAccount) => {
       this.#settle()
+      this.#vhostAccount = vhostAccount
+      this.#ringSocket?.chargeTo(vhostAccount)
       this.#loginEnded(true)
       if (spec.resets === true) transport.reset = () => this.#reset()
     })
@@ -203,6 +208,7 @@ export class ServedClient implements SocketOwner, ThreadClient {
     this.#ownSocket = undefined
     this.#ringSocket = socket
     this.#threads = undefined
+    if (this.#vhostAccount !== undefined) socket.chargeTo(this.#vhostAccount)
     transport.allowSlowReading(socket, (chunk, bytes) => this.#deliver(chunk, bytes))
   }
 

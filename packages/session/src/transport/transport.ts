@@ -2,6 +2,7 @@
 import type { Credentials, Principal } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Cause } from '@warren/kernel'
+import type { Account } from '@warren/resources'
 
 /** Records why the node ends a connection. Only the first call counts. */
 export interface CloseRecorder {
@@ -29,8 +30,11 @@ export interface ClientTransport {
   readonly pendingInputBytes?: number
   /** Input that an I/O thread had read ahead when the connection paused. It is charged to `waitingInput`. */
   readonly queuedInputBytes?: number
-  /** Called when the client has opened a session and no longer counts as unauthenticated. */
-  readonly loggedIn?: () => void
+  /**
+   * Called when the client has opened a session and no longer counts as unauthenticated. `vhostAccount` pays for the
+   * transport's own buffers from then on.
+   */
+  readonly loggedIn?: (vhostAccount: Account) => void
   /** No input follows until `resumeReading`, except for chunks that are already under way. Only `Reading` calls it. */
   pauseReading(): void
   resumeReading(): void

@@ -86,7 +86,7 @@ async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {
     const client = { transport, closes: [], causes: [] }
     clients.push(client)
     transport.recordClosesIn({ recordClose: (cause) => client.causes.push(cause) })
-    transport.loggedIn()
+    transport.loggedIn(memory.vhost('orders').account)
     return {
       receive: (chunk, bytes) => bytes > 0 && transport.write(Buffer.from(chunk.subarray(0, bytes)), () => {}),
       transportClosed: (error) => client.closes.push(error),
@@ -218,6 +218,22 @@ test('the send timeout keeps its cause, and releases the output', async () => {
   expect(done).toHaveBeenCalledOnce()
   expect(memory.totalBytes).toBe(0)
 })
+
+test.each(['TCP', 'TLS'])(
+  "THREADMEMORY-1: a stalled reader's output over %s counts towards its vhost",
+  async (layer) => {
+    const { port, clients, memory, onThreads } = await listen(layer === 'TLS' ? { tls: openTls() } : {})
+    const socket = layer === 'TLS' ? await connectSecurely(port) : track(connect(port, '127.0.0.1'))
+    do await echo(socket)
+    while (onThreads() === 0)
+    socket.pause()
+
+    clients[0].transport.write(Buffer.alloc(64 * MIB), () => {})
+
+    expect(memory.shares.output.bytes).toBeGreaterThan(0)
+    expect(memory.vhost('orders').bytes.output).toBe(memory.shares.output.bytes)
+  },
+)
 
 test('a client that has logged in gets a reset when the node destroys its connection', async () => {
   const { port, clients, onThreads } = await listen()

@@ -1,7 +1,7 @@
 /** The input of a `RingSocket`: passed on at once, or held during a pause. It returns the I/O thread's credit. */
 import type { SocketEvents } from '../sockets/open-socket.ts'
 import { copyShared, RECORD_BYTES_MAX } from './ring.ts'
-import type { ThreadMemory } from './thread-memory.ts'
+import type { ThreadLeases, ThreadMemory } from './thread-memory.ts'
 import { CREDIT_BYTES_MIN } from './thread-messages.ts'
 
 /** Protocols get private memory, because they would copy shared memory slowly. */
@@ -13,6 +13,7 @@ export class RingInput {
   /** The size of the incomplete WebSocket message on the I/O thread. */
   pendingBytes = 0
   readonly #memory: ThreadMemory
+  #leases: ThreadLeases
   readonly #held: Block[] = []
   #heldBytes = 0
   /** The input that has arrived, including the held blocks, and for which the thread has no credit yet. */
@@ -20,6 +21,7 @@ export class RingInput {
 
   constructor(memory: ThreadMemory) {
     this.#memory = memory
+    this.#leases = memory.nodeLeases
   }
 
   get isEmpty(): boolean {
@@ -28,6 +30,14 @@ export class RingInput {
 
   get heldBytes(): number {
     return this.#heldBytes
+  }
+
+  chargeTo(leases: ThreadLeases): void {
+    for (const { buffer } of this.#held) {
+      this.#leases.input.shrink(buffer.length)
+      leases.input.grow(buffer.length)
+    }
+    this.#leases = leases
   }
 
   /** Hot path. Counts a record as the I/O thread has done: the growth of an incomplete message takes memory too. */
@@ -52,7 +62,7 @@ export class RingInput {
   hold(ring: Buffer, start: number, bytes: number): void {
     let block = this.#held.at(-1)
     if (block === undefined || block.bytes + bytes > block.buffer.length) {
-      block = { buffer: this.#memory.take(bytes), bytes: 0 }
+      block = { buffer: this.#memory.take(this.#leases, bytes), bytes: 0 }
       this.#held.push(block)
     }
     copyShared(block.buffer, block.bytes, ring, start, bytes)
@@ -65,8 +75,9 @@ export class RingInput {
     const block = this.#held.shift()
     if (block === undefined) return 0
     this.#heldBytes -= block.bytes
+    const leases = this.#leases // A login during `use` moves only the remaining blocks to the vhost.
     use(block.buffer, block.bytes)
-    this.#memory.giveBack(block.buffer)
+    this.#memory.giveBack(leases, block.buffer)
     return block.bytes
   }
 

@@ -9,11 +9,12 @@
  * RINGSOCKET-3 The close is reported once, and no event comes during a call from the protocol.
  */
 import { type Cause, Fifo } from '@warren/kernel'
+import type { Account } from '@warren/resources'
 import type { SocketEvents } from '../sockets/open-socket.ts'
 import { RECORD_BYTES_MAX } from './ring.ts'
 import { RingInput } from './ring-input.ts'
 import type { ThreadLink } from './thread-link.ts'
-import type { ThreadMemory } from './thread-memory.ts'
+import type { ThreadLeases, ThreadMemory } from './thread-memory.ts'
 import {
   CREDIT,
   DATA,
@@ -62,6 +63,7 @@ export class RingSocket {
   readonly #host: RingHost
   readonly #events: SocketEvents
   readonly #input: RingInput
+  #leases: ThreadLeases
   #isPaused = false
   /** The I/O thread has been sent `PAUSE`. */
   #isThreadPaused = false
@@ -91,6 +93,7 @@ export class RingSocket {
     this.#host = host
     this.#events = events
     this.#input = new RingInput(host.memory)
+    this.#leases = host.memory.nodeLeases
   }
 
   get pendingInputBytes(): number {
@@ -183,6 +186,15 @@ export class RingSocket {
     this.#isThreadPaused = false
     this.#sendCredit()
     if (!this.#input.isEmpty || this.#hasClientEnded || this.#close !== undefined) this.#releaseSoon()
+  }
+
+  /** THREADMEMORY-1. Moves the connection's present and future memory to the account of its vhost. */
+  chargeTo(account: Account): void {
+    const outputBytes = this.#uncreditedBytes
+    this.#setUncredited(0)
+    this.#leases = this.#host.memory.leasesOf(account)
+    this.#setUncredited(outputBytes)
+    this.#input.chargeTo(this.#leases)
   }
 
   loginEnded(isLoggedIn: boolean): void {
@@ -344,7 +356,7 @@ export class RingSocket {
   }
 
   #setUncredited(bytes: number): void {
-    this.#host.memory.outputChanged(this.#uncreditedBytes, bytes)
+    this.#host.memory.outputChanged(this.#leases, this.#uncreditedBytes, bytes)
     this.#uncreditedBytes = bytes
   }
 

@@ -195,6 +195,30 @@ test('THREADMEMORY-1, THREADMEMORY-2: blocked publishers and stalled readers are
   expect(waitingInput.bytes).toBe(0)
 })
 
+test('THREADMEMORY-1: a login moves the held input and the unsent output to the vhost, until the close', async () => {
+  const random = new SeededRandom(1)
+  const link = openLink(random, 1_048_576)
+  const { waitingInput, output } = link.node.shares
+  const vhost = link.node.vhost('orders')
+  const one = connect(link, random)
+  await nextTurn()
+  one.write(16_384)
+  one.send(1_024)
+  one.setPaused(true)
+  while (one.ring.queuedInputBytes === 0) await link.step()
+  const heldBytes = waitingInput.bytes
+
+  one.ring.chargeTo(vhost.account)
+  expect(vhost.bytes).toMatchObject({ waitingInput: heldBytes, output: 16_384 })
+  expect(waitingInput.bytes, 'the input counts once').toBe(heldBytes)
+  expect(output.bytes, 'the output counts once').toBe(16_384)
+
+  one.finish('destroyed')
+  while (link.main.count > 0) await link.step()
+  expect(vhost.totalBytes).toBe(0)
+  expect(link.node.totalBytes).toBe(0)
+})
+
 test('a socket has caught up only when the input before the previous call has arrived', async () => {
   const random = new SeededRandom(1)
   const link = openLink(random, 1_048_576)
