@@ -26,7 +26,9 @@ const node = process.execPath
 
 const checksOnly = process.argv.includes('--checks-only')
 const isSlow = process.argv[2] === '--slow'
-if (isSlow) process.env['WARREN_TESTS'] = 'slow'
+// Vitest silently skips a named file that belongs to the other suite.
+const namesFile = process.argv.some((argument) => argument.endsWith('.test.ts'))
+if (isSlow) process.env['WARREN_TESTS'] = namesFile ? 'all' : 'slow'
 else if (process.argv.slice(2).some((argument) => existsSync(argument))) process.env['WARREN_TESTS'] = 'all'
 const colors = `--colors=${process.stdout.isTTY ? 'force' : 'off'}`
 /** The rule against floating promises infers the types of every file, which takes longer than all other rules together. */

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { heapFlags } from '@warren/testkit/nodes'
+import { heapFlags, threadVariables } from '@warren/testkit/nodes'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
 import { LONG } from './suite/long-tests.ts'
 import { LongTestsReporter } from './suite/long-tests-reporter.ts'
@@ -59,7 +59,7 @@ const WITH_NODES: TestOptions = {
   setupFiles: ['test/suite/report-stalls.ts'],
   testTimeout: 180_000,
   // The tests use their own CAs, and every node and ctl process would parse the CA bundle that this variable names.
-  env: { NODE_EXTRA_CA_CERTS: '' },
+  env: { NODE_EXTRA_CA_CERTS: '', ...threadVariables() },
 }
 /**
  * These tests often wait, so three files share two cores. A fourth gains nothing: running nodes and their clients use

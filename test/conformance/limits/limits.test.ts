@@ -1,5 +1,6 @@
 // Each limit of a vhost or user against each entry point. Clients use the first node, and the second leads their queue.
 import { startBroker } from '@warren/server'
+import { threadSettings } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import { connectAsync } from 'mqtt'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -17,7 +18,12 @@ let broker: Awaited<ReturnType<typeof startBroker>>
 let tenantCount = 0
 
 beforeAll(async () => {
-  broker = await startBroker({ nodes: 2, http: true, protocols: ['mqtt', 'stomp', 'stream'] })
+  broker = await startBroker({
+    nodes: 2,
+    http: true,
+    protocols: ['mqtt', 'stomp', 'stream'],
+    settings: threadSettings(),
+  })
 }, 60_000)
 afterAll(() => broker?.stop())
 

@@ -5,7 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { startBroker } from '@warren/server'
 import { Authority } from '@warren/testkit/certificates'
-import { freePort, until } from '@warren/testkit/nodes'
+import { freePort, threadSettings, until } from '@warren/testkit/nodes'
 import amqp from 'amqplib'
 import rhea from 'rhea'
 import { expect, onTestFinished, test } from 'vitest'
@@ -28,6 +28,7 @@ async function start() {
   const tlsPort = await freePort()
   const broker = await startBroker({
     settings: {
+      ...threadSettings(),
       'listeners.ssl.default': `${HOST}:${tlsPort}`,
       'ssl_options.certfile': authority.file('server'),
       'ssl_options.keyfile': authority.file('server-key'),

@@ -10,7 +10,7 @@ import { Client as StompClient } from '@stomp/stompjs'
 import type { BrokerNode } from '@warren/server'
 import { Authority } from '@warren/testkit/certificates'
 import { apiClient } from '@warren/testkit/http'
-import { buildBundle } from '@warren/testkit/nodes'
+import { buildBundle, threadSettings } from '@warren/testkit/nodes'
 import { connect } from 'amqplib'
 import mqtt from 'mqtt'
 import rhea from 'rhea'
@@ -37,6 +37,7 @@ function settings() {
     [`${group}.keyfile`, authority.file('server-key')],
   ])
   return {
+    ...threadSettings(),
     ...Object.fromEntries(entries),
     'listeners.ssl.default': 0,
     'mqtt.listeners.ssl.default': 0,

@@ -7,7 +7,7 @@ import { connect as connectTls } from 'node:tls'
 import { type BrokerOptions, startBroker } from '@warren/server'
 import { Authority } from '@warren/testkit/certificates'
 import { apiClient } from '@warren/testkit/http'
-import { portTaken, startCluster, until } from '@warren/testkit/nodes'
+import { portTaken, startCluster, threadSettings, until } from '@warren/testkit/nodes'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { type ClientOptions, WebSocket } from 'ws'
 import { StompSocket } from './stomp-socket.ts'
@@ -18,7 +18,11 @@ authority.issue('ann')
 afterAll(() => authority.remove())
 
 async function start(settings: BrokerOptions['settings'] = {}) {
-  const broker = await startBroker({ http: true, protocols: ['stomp', 'web-stomp', 'web-mqtt'], settings })
+  const broker = await startBroker({
+    http: true,
+    protocols: ['stomp', 'web-stomp', 'web-mqtt'],
+    settings: { ...threadSettings(), ...settings },
+  })
   const sockets: Socket[] = []
   onTestFinished(() => {
     for (const socket of sockets) socket.destroy()

@@ -11,6 +11,7 @@ import { childProcessIds, runnableMs } from './process-usage.ts'
 import { programFile } from './programs.ts'
 import { watchStalls } from './stall-report.ts'
 import { type StartActivity, StartDeadline } from './start-deadline.ts'
+import { threadVariables } from './test-threads.ts'
 
 /** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
@@ -21,12 +22,6 @@ const EXIT_MS = 60_000
 const HEAP_MIB = 4096
 /** Makes the first node of every test cluster a node group of this size. */
 const FIRST_GROUP_SIZE = Number(process.env['WARREN_TEST_GROUP'] ?? 1)
-
-/** `WARREN_TEST_IO_THREADS` gives every node that many I/O threads, and moves each plain connection to one at once. */
-function threadVariables(): NodeJS.ProcessEnv {
-  const count = process.env['WARREN_TEST_IO_THREADS']
-  return count ? { WARREN_IO_THREADS: count, WARREN_TEST_MOVE_SOCKETS: '1' } : {}
-}
 
 /** These processes are killed when this one exits. */
 const running = new Set<ChildProcess>()
