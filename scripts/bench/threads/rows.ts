@@ -1,28 +1,33 @@
 // The rows of the `threads` benchmark.
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createSecureContext } from 'node:tls'
 import { present } from '@warren/kernel'
 import { connect } from 'amqplib'
 import { connectAsync } from 'mqtt'
 import { takeSample } from '../messages/sample.ts'
+import { SCENARIOS } from '../messages/scenarios.ts'
 import type { System } from '../messages/systems.ts'
 import { type Cost, costBetween, type Phases, readingOf } from '../pinned/cost.ts'
 import { measureMessages, type PerfScenario } from '../pinned/messages.ts'
-import type { Server } from './servers.ts'
+import { clientContext, type Server } from './servers.ts'
 
-/** Returns undefined for a broker without the listener. A latency takes the place of both times of a cost. */
-export type Row = (server: Server, phases: Phases) => Promise<Cost | undefined>
+/** Takes one sample. */
+export type Row<Broker, Figure> = (broker: Broker, phases: Phases) => Promise<Figure>
+
+export interface Latency {
+  readonly p50Micros: number
+  readonly p99Micros: number
+}
 
 const SMALL = ['--persistent', '--size=100', '--confirm=1', '--prefetch=10', '--publishers=100', '--consumers=100']
 const CONNECTING_CLIENTS = 20
 const MQTT_CLIENTS = 100
+/** Messages per second. All threads sleep between two of them. */
+const QUIET_RATE = 500
 const POLL_MS = 100
 
-export const ROWS: Readonly<Record<string, Row>> = {
+export const COST_ROWS: Readonly<Record<string, Row<Server, Cost>>> = {
   'tls-connections': ({ tls }, phases) => {
-    // Brokers would otherwise choose different key exchanges.
-    const secureContext = createSecureContext({ ca: readFileSync(present(tls.authority)), ecdhCurve: 'X25519' })
+    const secureContext = clientContext(tls)
     const visit = async (): Promise<void> =>
       (await connect(tls.uris[0] ?? '', { secureContext, noDelay: true })).close()
     return measureLoops(tls, Array(CONNECTING_CLIENTS).fill(visit), phases)
@@ -34,12 +39,19 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'tls-16k': messages('tls', ['--persistent', '--size=16384', '--confirm=100', '--prefetch=100']),
   'mqtt-tls': mqtt('tls'),
   'mqtt-web-socket': mqtt('webSocket'),
-  'tls-quiet-latency': async ({ tls }, { sampleSeconds }) => {
-    const scenario = scenarioOf(['--size=100', '--confirm=1', '--rate=200'])
-    const micros = 1000 * (await takeSample(scenario, tls, sampleSeconds)).confirmP50Ms
-    return { micros, mainThreadMicros: micros }
-  },
 }
+
+export const LATENCY_ROWS: Readonly<Record<string, Row<Server, Latency>>> = {
+  'plain-latency': quietClient('plain'),
+  'tls-latency': quietClient('tls'),
+}
+
+/** These loads of the `messages` benchmark cross the connections between nodes. A cost is the sum over all nodes. */
+export const ENCRYPTION_ROWS: Readonly<Record<string, Row<System, Cost>>> = Object.fromEntries(
+  SCENARIOS.filter((each): each is PerfScenario => ['forwarded', 'quorum', 'quorum-64k'].includes(each.name)).map(
+    (scenario) => [scenario.name, (system, phases) => measureOne(scenario, system, phases)],
+  ),
+)
 
 function scenarioOf(load: readonly string[], queueCount?: number): PerfScenario {
   return {
@@ -54,15 +66,29 @@ function scenarioOf(load: readonly string[], queueCount?: number): PerfScenario 
   }
 }
 
-function messages(listener: 'plain' | 'tls', load: readonly string[], queueCount?: number): Row {
-  return async (server, phases) => (await measureMessages(scenarioOf(load, queueCount), [server[listener]], phases))[0]
+function messages(listener: 'plain' | 'tls', load: readonly string[], queueCount?: number): Row<Server, Cost> {
+  return (server, phases) => measureOne(scenarioOf(load, queueCount), server[listener], phases)
+}
+
+async function measureOne(scenario: PerfScenario, system: System, phases: Phases): Promise<Cost> {
+  return present((await measureMessages(scenario, [system], phases))[0])
+}
+
+/** The messages are transient, so that no disk sync hides the hop between threads. */
+function quietClient(listener: 'plain' | 'tls'): Row<Server, Latency> {
+  const load = ['--size=100', '--confirm=1']
+  return async (server, { warmUpSeconds, sampleSeconds }) => {
+    // V8 would need minutes to optimise the code at the sample's rate.
+    if (warmUpSeconds >= 1) await takeSample(scenarioOf(load), server[listener], warmUpSeconds)
+    const sample = await takeSample(scenarioOf([...load, `--rate=${QUIET_RATE}`]), server[listener], sampleSeconds)
+    return { p50Micros: 1000 * sample.confirmP50Ms, p99Micros: 1000 * sample.confirmP99Ms }
+  }
 }
 
 /** Each client publishes with QoS 1 to its own subscription, and waits for the acknowledgement. */
-function mqtt(listener: 'tls' | 'webSocket'): Row {
+function mqtt(listener: 'tls' | 'webSocket'): Row<Server, Cost> {
   return async ({ mqttUrls, tls }, phases) => {
-    if (mqttUrls === undefined) return undefined
-    const options = { username: 'guest', password: 'guest', ca: readFileSync(present(tls.authority)) }
+    const options = { username: 'guest', password: 'guest', secureContext: clientContext(tls) }
     const clients = await Promise.all(
       Array.from({ length: MQTT_CLIENTS }, () => connectAsync(mqttUrls[listener], options)),
     )
