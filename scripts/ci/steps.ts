@@ -48,12 +48,14 @@ const THREAD_FILES = [
   'packages/session/src/client-connection.ts',
   'packages/platform/src/tls/',
 ]
+const THREAD_MEMORY_FILES = ['packages/server/src/listeners/threads/', 'packages/session/src/transport/']
 /** With the protocols' tests, these cover what a node with I/O threads does differently. */
 const SOCKET_TESTS = [
   ...['clients', 'external', 'handshakes'].map((name) => `conformance/tls/${name}`),
   ...['pre-login-limits', 'proxy', 'trusted-proxies'].map((name) => `conformance/entry/${name}`),
   ...['closed-sockets', 'large-messages', 'listeners'].map((name) => `conformance/protocols/${name}`),
-  ...['conformance/hostile', 'conformance/limits/limits', 'cluster/alarms', 'cluster/vhost-alarms', 'cluster/signals'],
+  ...['conformance/hostile', 'conformance/limits/limits'],
+  ...['alarms', 'blocked-publishers', 'signals', 'vhost-alarms'].map((name) => `cluster/${name}`),
 ].map((name) => `test/${name}.test.ts`)
 /** Servers with four or more cores have I/O threads by default, and CI's machines may have fewer. */
 const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
@@ -240,7 +242,7 @@ function soakSteps(): JobStep[] {
     soak('drop 20000', { seconds: 90 }),
     soak('churn 150', { seconds: 200 }),
     soak('memory 45', { seconds: 90 }),
-    soak('memory 45', { name: 'thread-memory', seconds: 90, env: WITH_THREADS }),
+    soak('memory 45', { name: 'thread-memory', seconds: 90, when: THREAD_MEMORY_FILES, env: WITH_THREADS }),
     soak('tenants 90', { seconds: 120 }),
     soak('moves 12', { seconds: 90 }),
     soak('mirrored 5', { seconds: 90 }),
