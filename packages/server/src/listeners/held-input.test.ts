@@ -447,7 +447,8 @@ onEitherThread(() => {
       transport.pauseReading()
       transport.readSlowly(reader, true)
       webSocket.send(TEXT)
-      await until(() => reader.readBytes > TEXT.length - Number(threads !== undefined))
+      // On an I/O thread, `readBytes` counts a message twice: as it grows there, and as its parts arrive here.
+      await until(() => (threads === undefined ? reader.readBytes : reader.heldBytes) > TEXT.length)
       return { events, webSocket, transport, reader }
     }
 
