@@ -67,11 +67,11 @@ export class IoThread {
         this.sockets.close()
         resolve()
         if (!this.#isStarted) {
-          start.resolve(failure instanceof Error ? failure : new Error(`exit code ${code}`))
+          start.resolve(Error.isError(failure) ? failure : new Error(`exit code ${code}`))
           return
         }
         if (this.#isStopping && failure === undefined) return
-        const reason = failure instanceof Error ? (failure.stack ?? failure.message) : `exit code ${code}`
+        const reason = Error.isError(failure) ? (failure.stack ?? failure.message) : `exit code ${code}`
         onFailure(new Error(`I/O thread ${name} failed: ${reason}`, { cause: failure }))
       })
     })

@@ -111,7 +111,7 @@ export class IoThreads {
   start(): Promise<void> {
     this.#start ??= this.#startAll().catch((error: unknown) => {
       this.#start = undefined
-      const reason = error instanceof Error ? error.message : String(error)
+      const reason = Error.isError(error) ? error.message : String(error)
       const advice = 'raise the limits on open files and processes, or set io_threads = 0'
       throw new Error(`the I/O threads did not start (${reason}); ${advice}`, { cause: error })
     })

@@ -100,7 +100,7 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
     for (const { socket } of idle.take(countMax)) socket.recall()
   }
 
-  /** THREADMEMORY-3. */
+  /** THREADMEMORY-3. The thread reads ahead during a brief pause, unless memory is scarce. */
   paused(socket: RingSocket): void {
     if (this.memory.isScarce) {
       socket.stopReading()
