@@ -109,6 +109,9 @@ export class OpenConnection implements SessionHost {
   #awaitsTurn = false
   /** GUARD-12. The session is exempt from alarms until it has received its waiting input. */
   #isDraining = false
+  /** GUARD-12. The part of the transport's queue that may still pass, and the alarm for which that was set. */
+  #drainableBytes = 0
+  #drainedAlarm: number | undefined = undefined
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
 
@@ -176,7 +179,7 @@ export class OpenConnection implements SessionHost {
   inputHandled(bytes: number): void {
     const pendingBytes = this.#transport.pendingInputBytes ?? 0
     if (pendingBytes !== this.#transportInput.bytes) this.#chargeTransportInput(pendingBytes)
-    if (this.#isDraining && !this.#mayDrain) this.#setDraining(false)
+    if (this.#isDraining) this.#drained(bytes)
     if (this.session?.isBlocked === true) this.session.holdsPublishes()
     this.#guard.inputHandled(this)
     if (!this.#broker.turn.scheduler.endInput(this.work)) this.#pauseForTurn()
@@ -223,14 +226,25 @@ export class OpenConnection implements SessionHost {
     return true
   }
 
-  /** GUARD-12. Idempotent. */
-  drainWaitingInput(): void {
+  /** GUARD-12. Idempotent. `alarm` has the same value for as long as one alarm lasts. */
+  drainWaitingInput(alarm: number): void {
+    if (alarm !== this.#drainedAlarm) {
+      this.#drainedAlarm = alarm
+      this.#drainableBytes = (this.#transport.queuedInputBytes ?? 0) > 0 ? this.reading.waitingBytes : 0
+    }
     if (this.session?.isExemptFromAlarms === false && this.#mayDrain) this.#setDraining(true)
   }
 
   get #mayDrain(): boolean {
     const { alarms } = this.#broker
-    return this.reading.waitingBytes > 0 && alarms.has('memory') && !alarms.has('disk')
+    const { slowBytes, waitingBytes } = this.reading
+    const hasInput = slowBytes > 0 || (waitingBytes > 0 && this.#drainableBytes > 0)
+    return hasInput && alarms.has('memory') && !alarms.has('disk')
+  }
+
+  #drained(bytes: number): void {
+    this.#drainableBytes -= bytes
+    if (!this.#mayDrain) this.#setDraining(false)
   }
 
   #setDraining(isDraining: boolean): void {
@@ -399,10 +413,11 @@ export class OpenConnection implements SessionHost {
     if (!this.countsTowardsLimits) this.login.slot?.keepOnlyClientId() // The client has left during its login.
     this.work.vhost = vhost
     this.account.enter(vhost)
-    this.sink.output.chargeTo?.(this.account.ofVhost(vhost))
+    const vhostAccount = this.account.ofVhost(vhost)
+    this.sink.output.chargeTo?.(vhostAccount)
     this.session = new OpenSession(this.#broker, this, this.login.user, vhost)
     if (this.mqtt !== undefined || this.uniqueId !== undefined) this.session.holdings.take(CLIENT_ID)
-    this.#transport.loggedIn?.()
+    this.#transport.loggedIn?.(vhostAccount)
     if (this.mqtt === undefined) this.announce(true)
     done(this.session)
   }

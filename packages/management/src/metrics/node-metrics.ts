@@ -10,6 +10,7 @@ import {
   type NodeTotals,
   type Row,
   type ScrapedFacts,
+  type ThreadLoad,
 } from '@warren/operations'
 import { familyLines, type Labels, labelText, type MetricType, metrics, type Sample } from './exposition.ts'
 
@@ -140,6 +141,11 @@ export const NODE_METRICS = [
 export const MEMORY_USES = metrics<NodeSnapshot['memoryUses'][number]>('gauge', {
   memory_use_bytes: ['Memory held for one use', ({ bytes }) => bytes],
   memory_use_limit_bytes: ['Current memory limit of one use', ({ limitBytes }) => limitBytes],
+})
+
+/** Reported per thread. */
+export const THREADS = metrics<ThreadLoad>('gauge', {
+  thread_load_ratio: ['Fraction of time the thread was busy in the last 5 to 10 seconds', ({ load }) => load],
 })
 
 export const OBJECT_COUNTS = metrics<NodeSubject>('gauge', {

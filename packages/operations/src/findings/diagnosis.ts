@@ -29,6 +29,7 @@ import {
 } from './finding.ts'
 import { upstreamFindings } from './link-findings.ts'
 import {
+  busyFindings,
   certificateFindings,
   clockFindings,
   domainFindings,
@@ -389,6 +390,7 @@ async function ofCluster(place: Place): Promise<readonly Finding[]> {
     ...memberFindings(app),
     ...ofAlarms,
     ...snapshots.flatMap(stallFindings),
+    ...snapshots.flatMap(busyFindings),
     ...duplicateFindings(snapshots),
     ...snapshots.flatMap(certificateFindings),
     ...snapshots.flatMap(clockFindings),

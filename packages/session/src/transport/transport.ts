@@ -2,6 +2,7 @@
 import type { Credentials, Principal } from '@warren/auth'
 import type { TransportFacts } from '@warren/broker'
 import type { Cause } from '@warren/kernel'
+import type { Account } from '@warren/resources'
 
 /** Records why the node ends a connection. Only the first call counts. */
 export interface CloseRecorder {
@@ -27,8 +28,13 @@ export interface ClientTransport {
   readonly isRelayed?: boolean
   /** Input that the transport has read and not passed on yet: an incomplete WebSocket message. */
   readonly pendingInputBytes?: number
-  /** Called when the client has opened a session and no longer counts as unauthenticated. */
-  readonly loggedIn?: () => void
+  /** Input that an I/O thread had read ahead when the connection paused. It is charged to `waitingInput`. */
+  readonly queuedInputBytes?: number
+  /**
+   * Called when the client has opened a session and no longer counts as unauthenticated. `vhostAccount` pays for the
+   * transport's own buffers from then on.
+   */
+  readonly loggedIn?: (vhostAccount: Account) => void
   /** No input follows until `resumeReading`, except for chunks that are already under way. Only `Reading` calls it. */
   pauseReading(): void
   resumeReading(): void
@@ -52,6 +58,10 @@ export interface Transport extends ClientTransport {
   readonly httpCredentials?: Credentials | undefined
   /** Input has arrived, and waits until the node may serve clients again (FENCE-2). */
   readonly hasHeldInput?: boolean
+  /** Input that has reached the node may be waiting behind that of other connections. */
+  readonly isInputDelayed?: boolean
+  /** Whether the protocol has received the input that had reached the node at an earlier call. Absent means true. */
+  hasCaughtUp?(): boolean
   /** The socket has closed, and `transportClosed` follows after the remaining input. */
   readonly isSocketClosed?: boolean
   /** A part of a TLS record or WebSocket message has arrived. Do not call it during `receive`. */

@@ -11,6 +11,7 @@ import { childProcessIds, runnableMs } from './process-usage.ts'
 import { programFile } from './programs.ts'
 import { watchStalls } from './stall-report.ts'
 import { type StartActivity, StartDeadline } from './start-deadline.ts'
+import { threadVariables } from './test-threads.ts'
 
 /** This module ends a node when the script that started it is killed. */
 const END_WITH_STARTER = resolve(import.meta.dirname, '../../../../scripts/end-with-starter.js')
@@ -288,8 +289,9 @@ export class LocalNode {
   /** Nodes and ctl find local nodes by name through files below TMPDIR. */
   get #environment(): NodeJS.ProcessEnv {
     const { isPublic, folder } = this.options
+    const variables = { ...process.env, ...threadVariables() }
     // A node would start twice to set this variable.
-    return isPublic === true ? process.env : { MALLOC_ARENA_MAX: '2', ...process.env, TMPDIR: dirname(folder) }
+    return isPublic === true ? variables : { MALLOC_ARENA_MAX: '2', ...variables, TMPDIR: dirname(folder) }
   }
 
   get #address(): string {
