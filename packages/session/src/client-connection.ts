@@ -109,9 +109,8 @@ export class OpenConnection implements SessionHost {
   #awaitsTurn = false
   /** GUARD-12. The session is exempt from alarms until it has received its waiting input. */
   #isDraining = false
-  /** GUARD-12. The part of the transport's queue that may still pass, and the alarm for which that was set. */
+  /** GUARD-12. The part of the transport's queue that may still pass. */
   #drainableBytes = 0
-  #drainedAlarm: number | undefined = undefined
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
 
@@ -226,12 +225,13 @@ export class OpenConnection implements SessionHost {
     return true
   }
 
-  /** GUARD-12. Idempotent. `alarm` has the same value for as long as one alarm lasts. */
-  drainWaitingInput(alarm: number): void {
-    if (alarm !== this.#drainedAlarm) {
-      this.#drainedAlarm = alarm
-      this.#drainableBytes = (this.#transport.queuedInputBytes ?? 0) > 0 ? this.reading.waitingBytes : 0
-    }
+  /** GUARD-12. The input that an I/O thread has read ahead so far may pass the alarm. */
+  allowQueuedInput(): void {
+    this.#drainableBytes = (this.#transport.queuedInputBytes ?? 0) > 0 ? this.reading.waitingBytes : 0
+  }
+
+  /** GUARD-12. Idempotent. */
+  drainWaitingInput(): void {
     if (this.session?.isExemptFromAlarms === false && this.#mayDrain) this.#setDraining(true)
   }
 

@@ -201,6 +201,21 @@ test('a lasting memory alarm lets the input that an I/O thread has read ahead pa
   expect(ready(), 'the blocked message and the five that waited').toBe(6)
 })
 
+test('the input that an I/O thread reads from a new connection does not pass a lasting memory alarm (GUARD-12)', async () => {
+  const { cluster, memory, open, ready } = await start()
+  await open()
+  cluster.node().broker.setAlarm('memory', true)
+  await cluster.pass(10_000)
+
+  const client = await open()
+  client.bytes(publishFrames(0))
+  client.transport.queuedInputBytes = publishFrames(0).length
+  memory.open().lease('waitingInput').grow(client.transport.queuedInputBytes)
+  await cluster.pass(10_000)
+
+  expect(ready()).toBe(0)
+})
+
 test.each([
   ["another node's memory alarm", (broker) => (broker.hasOwnMemoryAlarm = () => false)],
   ['a watermark of 0', (broker) => broker.setWatermark(0)],

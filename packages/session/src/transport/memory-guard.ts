@@ -29,7 +29,8 @@
  * only they exceed it, large messages are therefore read in turns, despite GUARD-8.
  * GUARD-12 Input that was read slowly (READ-3) could keep the alarm of GUARD-4 raised too. It consists of complete
  * messages and is in memory anyway, so it is processed despite that alarm, unless a disk alarm is raised as well. So is
- * the input that an I/O thread has read ahead, but only once in each alarm, because the thread then reads again.
+ * the input that an I/O thread has read ahead until then. Later input does not pass, because the threads keep reading,
+ * also from new connections.
  */
 
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -72,7 +73,8 @@ export interface GuardedConnection {
   readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
-  drainWaitingInput(alarm: number): void
+  allowQueuedInput(): void
+  drainWaitingInput(): void
   destroy(cause: Cause, detail: string): void
 }
 
@@ -121,6 +123,7 @@ export class MemoryGuard {
   /** The last check that found no memory alarm. */
   #lastWithoutAlarmMs: number
   #lastWithoutVhostAlarmMs: number
+  #wasAlarmLasting = false
   /** The connections that the last check closed because of their output. */
   #closedCount = 0
   #probedSinceMs = 0
@@ -266,8 +269,11 @@ export class MemoryGuard {
     if (!account.node.hasVhostUnderPressure) this.#lastWithoutVhostAlarmMs = nowMs
 
     const isAlarmLasting = nowMs - this.#lastWithoutAlarmMs >= STALL_MS
+    if (isAlarmLasting && !this.#wasAlarmLasting)
+      for (const connection of this.#connections) connection.allowQueuedInput()
+    this.#wasAlarmLasting = isAlarmLasting
     if (isAlarmLasting && account.node.shares.waitingInput.bytes > 0)
-      for (const connection of this.#connections) connection.drainWaitingInput(this.#lastWithoutAlarmMs)
+      for (const connection of this.#connections) connection.drainWaitingInput()
 
     let prolongsAlarm: Culprits | undefined
     if (isAlarmLasting) prolongsAlarm = () => true
