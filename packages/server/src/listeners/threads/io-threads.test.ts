@@ -313,6 +313,23 @@ test.each([
   expect(done).toHaveBeenCalledOnce()
 })
 
+test('the input after the close frame of a paused WebSocket is not counted as an incomplete message', async () => {
+  const { port, clients } = await listen({ webSocket: WEB_SOCKET })
+  const client = new WebSocket(`ws://127.0.0.1:${port}/`)
+  onTestFinished(() => client.terminate())
+  const [[{ socket }]] = await Promise.all([once(client, 'upgrade'), once(client, 'open')])
+  await until(() => clients.length > 0)
+  const [{ transport }] = clients
+  const end = vi.spyOn(RingSocket.prototype, 'end').mockImplementation(() => {})
+  onTestFinished(() => end.mockRestore())
+
+  client.close()
+  await until(() => end.mock.calls.length > 0)
+  await new Promise((resolve) => socket.write(Buffer.alloc(64 * MIB), resolve))
+
+  expect(transport.pendingInputBytes).toBe(0)
+})
+
 test('THREADMEMORY-3: the bursts of blocked publishers stay with the operating system', async () => {
   const { port, clients, memory } = await listen({ tls: openTls() })
   const sockets = []

@@ -35,6 +35,8 @@ export class WebSocketStream {
   #unansweredPing: Buffer | undefined = undefined
   /** Set by `deferEnd`. */
   #finishEnd: (() => void) | undefined = undefined
+  /** The close with which `ws` has answered the client's close or error, after `deferEnd`. Further input is discarded. */
+  #deferredClose: Parameters<WebSocket['close']> | undefined = undefined
   /** The bytes of the incomplete message that `ws` buffers, apart from those in the read that began it. */
   pendingInputBytes = 0
 
@@ -83,6 +85,7 @@ export class WebSocketStream {
     }
     this.#webSocket.on('ping', skipControlFrame).on('pong', skipControlFrame)
     this.#socket.on('data', ({ length }: Buffer) => {
+      if (this.#deferredClose !== undefined) return
       this.pendingInputBytes = hasMessage ? 0 : Math.max(0, this.pendingInputBytes + length)
       if (!hasMessage && this.#webSocket.readyState === this.#webSocket.OPEN) received(NO_BYTES)
       hasMessage = false
@@ -133,18 +136,17 @@ export class WebSocketStream {
     const passEnd = (): void => {
       for (const listener of endListeners) Reflect.apply(listener, socket, [])
     }
-    let answer: Parameters<typeof close> | undefined
     let isDeferring = true
     socket.removeAllListeners('end').on('end', () => (isDeferring ? ended() : passEnd()))
     this.#webSocket.close = (...values) => {
       if (!isDeferring) return close(...values)
-      answer ??= values
+      this.#deferredClose ??= values
       ended()
     }
     this.#finishEnd = () => {
       isDeferring = false
       if (this.#isWithinMessage) return this.destroy()
-      if (answer !== undefined) close(...answer)
+      if (this.#deferredClose !== undefined) close(...this.#deferredClose)
       else if (!socket.readableEnded) close(NORMAL_CLOSURE)
       if (socket.readableEnded) passEnd()
     }
