@@ -21,5 +21,7 @@ const server = new RelayServer(end, { later: setImmediate, block }, inputWindow,
   stopped: () => setImmediate(process.exit),
 })
 parentPort?.on('message', () => undefined) // A wait for the ring does not keep the thread alive.
+// A later import could fail for lack of a file descriptor, and would then stop a node that serves clients.
+await import('../web-socket/web-socket-acceptor.ts')
 server.link.post({ kind: 'started' })
 server.link.listen()
