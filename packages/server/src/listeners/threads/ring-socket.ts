@@ -102,9 +102,9 @@ export class RingSocket {
     return this.#input.heldBytes
   }
 
-  /** See `Transport`. */
+  /** See `Transport`. The main thread cannot see how far the I/O thread is behind, and must ask with `hasCaughtUp`. */
   get isInputDelayed(): boolean {
-    return this.#host.link.hasBacklog || !this.#input.isEmpty
+    return true
   }
 
   /** See `Transport`. */

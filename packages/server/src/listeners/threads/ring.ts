@@ -169,8 +169,6 @@ export class RingWriter {
 
 export class RingReader {
   readonly bytes: Buffer
-  /** The last `read` has stopped at a limit. */
-  hasBacklog = false
   readonly #control: Int32Array
   readonly #words: Int32Array
   #tail: number
@@ -201,7 +199,6 @@ export class RingReader {
       tail = (tail + sizeOf(bytes)) | 0
     }
     this.#tail = tail
-    this.hasBacklog = tail !== head
     Atomics.store(control, TAIL, tail)
     wake(control, WRITER_WAITS)
     return true

@@ -75,11 +75,6 @@ export class ThreadLink<Incoming, Outgoing> implements RecordTaker {
     return this.#isFull
   }
 
-  /** Incoming records wait for a later iteration of the event loop. */
-  get hasBacklog(): boolean {
-    return this.#reader.hasBacklog
-  }
-
   /** Reads the incoming ring from now on. After a batch it looks once more before it sleeps, because a wake-up is slow. */
   readonly listen = (): void => {
     if (this.#isClosed) return

@@ -202,6 +202,7 @@ test('a socket has caught up only when the input before the previous call has ar
   await nextTurn()
   one.send(100)
 
+  expect(one.ring.isInputDelayed, 'the thread has not passed the input on').toBe(true)
   expect([one.ring.hasCaughtUp(), one.ring.hasCaughtUp()]).toEqual([false, false])
   while (!one.ring.hasCaughtUp()) await link.step()
   expect(one.received).toEqual(one.sent)
