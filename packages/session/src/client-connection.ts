@@ -235,6 +235,22 @@ export class OpenConnection implements SessionHost {
     if (this.session?.isExemptFromAlarms === false && this.#mayDrain) this.#setDraining(true)
   }
 
+  /** GUARD-13. Processes the input that was read, and reads no more. If it returns true, `endReadPass` must follow. */
+  beginReadPass(): boolean {
+    const { session } = this
+    if (session?.isBlocked !== true || session.isExemptFromAlarms || this.reading.isReleased) return false
+    this.reading.setWaiting('pass', true)
+    this.#setExempt(true)
+    return true
+  }
+
+  /** Blocks the connection again if the alarm still lasts. */
+  endReadPass(): void {
+    this.#setExempt(false)
+    if (!this.#isClosed) this.session?.holdsPublishes()
+    this.reading.setWaiting('pass', false)
+  }
+
   get #mayDrain(): boolean {
     const { alarms } = this.#broker
     const { slowBytes, waitingBytes } = this.reading

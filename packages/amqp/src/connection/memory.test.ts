@@ -133,6 +133,63 @@ test.each([
   expect(ready()).toBe(2)
 })
 
+/** Four blocked publishers have each read five messages of 10 KiB. */
+async function blockWithReadInput(inputLimitBytes: number, alarms: string[]) {
+  const { cluster, memory, open, ready } = await start()
+  memory.setLimit('input', inputLimitBytes)
+  const burst = Buffer.concat(
+    Array(5)
+      .fill([publishFrames(10 * KIB), frame(3, Buffer.alloc(10 * KIB))])
+      .flat(),
+  )
+  const clients = [await open(), await open(), await open(), await open()]
+  for (const alarm of alarms) cluster.node().broker.setAlarm(alarm, true)
+  for (const client of clients) client.bytes(burst)
+  return { cluster, memory, clients, burst, open, ready }
+}
+
+test('a lasting memory alarm lets blocked publishers process their last read, down to half of the share (GUARD-13)', async () => {
+  const { cluster, clients, ready } = await blockWithReadInput(220 * KIB, ['memory'])
+  await cluster.pass(4_000)
+  expect(ready()).toBe(0)
+
+  await cluster.pass(10_000)
+  expect(ready()).toBe(10)
+  expect(clients.map(({ transport }) => transport.isPaused)).toEqual([true, true, true, true])
+
+  cluster.node().broker.setAlarm('memory', false)
+  await cluster.quiet()
+  expect(ready()).toBe(20)
+  expect(clients.map(({ transport }) => transport.isPaused)).toEqual([false, false, false, false])
+})
+
+test('the last read passes whole although its messages wait for the disk (GUARD-13)', async () => {
+  const { cluster, memory, ready } = await blockWithReadInput(10 * KIB, ['memory'])
+  memory.setLimit('transit', KIB)
+  await cluster.pass(10_000)
+  expect(ready()).toBe(20)
+})
+
+test('the read of a connection that was opened during a lasting memory alarm does not pass (GUARD-13)', async () => {
+  const { cluster, burst, open, ready } = await blockWithReadInput(10 * KIB, ['memory'])
+  await cluster.pass(10_000)
+  expect(ready()).toBe(20)
+
+  ;(await open()).bytes(burst)
+  await cluster.pass(10_000)
+
+  expect(ready()).toBe(20)
+})
+
+test.each([
+  ['within half of the share', 1_000 * KIB, ['memory']],
+  ['during a disk alarm', 10 * KIB, ['memory', 'disk']],
+])('the last read of blocked publishers does not pass %s (GUARD-13)', async (_, inputLimitBytes, alarms) => {
+  const { cluster, ready } = await blockWithReadInput(inputLimitBytes, alarms)
+  await cluster.pass(15_000)
+  expect(ready()).toBe(0)
+})
+
 /** A blocked publisher of ten messages. Its transport has read five of the remaining nine slowly, before the alarm. */
 async function blockWithWaitingInput() {
   const { cluster, memory, open, ready } = await start()

@@ -31,6 +31,8 @@
  * messages and is in memory anyway, so it is processed despite that alarm, unless a disk alarm is raised as well. So is
  * the input that an I/O thread has read ahead until then. Later input does not pass, because the threads keep reading,
  * also from new connections.
+ * GUARD-13 Each blocked publisher may hold one read (GUARD-1), so thousands of them could keep that alarm raised as well.
+ * While the input exceeds half of its share, the connections from before the alarm therefore process that read, once each.
  */
 
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
@@ -62,6 +64,8 @@ const MEASURED_PART = 1 / 4
 const TURN_MS = 30_000
 /** GUARD-9. The longest retransmission timeout of Linux. */
 const RETRANSMISSION_MS_MAX = 120_000
+/** GUARD-13. The input that one check processes, which takes some tens of milliseconds. */
+const PASSED_BYTES_MAX = 16 * 1024 ** 2
 /** The properties of a message, and the frames that follow it in the same read. */
 const MESSAGE_OVERHEAD_BYTES = 1_048_576
 
@@ -75,6 +79,8 @@ export interface GuardedConnection {
   passAlarm(): boolean
   allowQueuedInput(): void
   drainWaitingInput(): void
+  beginReadPass(): boolean
+  endReadPass(): void
   destroy(cause: Cause, detail: string): void
 }
 
@@ -123,7 +129,10 @@ export class MemoryGuard {
   /** The last check that found no memory alarm. */
   #lastWithoutAlarmMs: number
   #lastWithoutVhostAlarmMs: number
-  #wasAlarmLasting = false
+  /** GUARD-13. The connections that are processing their input, which may have to wait for its queues. */
+  readonly #passing = new Set<GuardedConnection>()
+  /** GUARD-13. The connections that may still process their input. Undefined unless the node's alarm is lasting. */
+  #passable: Set<GuardedConnection> | undefined = undefined
   /** The connections that the last check closed because of their output. */
   #closedCount = 0
   #probedSinceMs = 0
@@ -144,6 +153,8 @@ export class MemoryGuard {
 
   remove(connection: GuardedConnection): void {
     this.#connections.delete(connection)
+    this.#passable?.delete(connection)
+    this.#passing.delete(connection)
     this.#dependencies.pool.connectionCount = this.#connections.size
     this.#forget(connection)
     this.#admit()
@@ -269,19 +280,52 @@ export class MemoryGuard {
     if (!account.node.hasVhostUnderPressure) this.#lastWithoutVhostAlarmMs = nowMs
 
     const isAlarmLasting = nowMs - this.#lastWithoutAlarmMs >= STALL_MS
-    if (isAlarmLasting && !this.#wasAlarmLasting)
-      for (const connection of this.#connections) connection.allowQueuedInput()
-    this.#wasAlarmLasting = isAlarmLasting
-    if (isAlarmLasting && account.node.shares.waitingInput.bytes > 0)
-      for (const connection of this.#connections) connection.drainWaitingInput()
+    if (isAlarmLasting) this.#drainWaitingInput()
+    else this.#passable = undefined
+    const mayPass = isAlarmLasting && !alarms.has('disk')
+    this.#endPasses(mayPass)
+    const hasBegunPasses = mayPass && this.#beginPasses()
 
     let prolongsAlarm: Culprits | undefined
     if (isAlarmLasting) prolongsAlarm = () => true
     else if (nowMs - this.#lastWithoutVhostAlarmMs >= STALL_MS) prolongsAlarm = isInVhostUnderPressure
 
-    if (prolongsAlarm !== undefined) this.#shedInput(prolongsAlarm)
+    if (prolongsAlarm !== undefined && !hasBegunPasses) this.#shedInput(prolongsAlarm)
     this.#checkInput(nowMs)
     this.#checkOutput(nowMs, prolongsAlarm)
+  }
+
+  /** GUARD-12. Called in each check of a lasting alarm. */
+  #drainWaitingInput(): void {
+    if (this.#passable === undefined) {
+      this.#passable = new Set(this.#connections)
+      for (const connection of this.#connections) connection.allowQueuedInput()
+    }
+    if (this.#dependencies.account.node.shares.waitingInput.bytes > 0)
+      for (const connection of this.#connections) connection.drainWaitingInput()
+  }
+
+  /** GUARD-13. Returns true if any has begun. Those connections get one check's time before they may be closed. */
+  #beginPasses(): boolean {
+    let passedBytes = 0
+    for (const connection of this.#passable ?? []) {
+      if (this.#input.bytes <= this.#input.limitBytes / 2 || passedBytes >= PASSED_BYTES_MAX) break
+      const bytes = connection.account.bytesOf('input')
+      if (bytes === 0 || !connection.beginReadPass()) continue
+      passedBytes += bytes
+      this.#passable?.delete(connection)
+      if (this.#connections.has(connection)) this.#passing.add(connection)
+    }
+    return passedBytes > 0
+  }
+
+  #endPasses(mayContinue: boolean): void {
+    for (const connection of this.#passing) {
+      if (mayContinue && connection.reading.isBusy) continue
+      this.#passing.delete(connection)
+      connection.endReadPass()
+      if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
+    }
   }
 
   /** GUARD-6. During a node's alarm all connections are blocked, so the turns do not matter. */

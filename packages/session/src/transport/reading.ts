@@ -36,6 +36,8 @@ const REASONS = {
   responses: 8,
   /** The protocol's close needs a pause. It is the only reason that applies after `releaseAll`. */
   close: 16,
+  /** Only the input that was already read may pass an alarm (GUARD-13). */
+  pass: 32,
 } as const
 
 type WaitReason = keyof typeof REASONS
@@ -93,6 +95,12 @@ export class Reading implements SlowReader {
   /** A queue, a lane or the log is applying backpressure. */
   get isInFlow(): boolean {
     return this.#gates !== undefined && this.#gates.size > 0
+  }
+
+  /** The protocol has input that waits for a request, a gate or a busy channel. */
+  get isBusy(): boolean {
+    const hasRequest = this.#requests > (this.#isReadDuringRequest ? 1 : 0)
+    return hasRequest || this.isInFlow || (this.#fullBacklogs?.size ?? 0) > 0
   }
 
   /** The memory of the input that was read slowly, and that the protocol has not received yet. */
@@ -239,9 +247,7 @@ export class Reading implements SlowReader {
   }
 
   #decide(): void {
-    const isBusy =
-      this.#requests > (this.#isReadDuringRequest ? 1 : 0) || this.isInFlow || (this.#fullBacklogs?.size ?? 0) > 0
-    const mustWait = this.#reasons !== 0 || (isBusy && !this.#isReleased)
+    const mustWait = this.#reasons !== 0 || (this.isBusy && !this.#isReleased)
     if (mustWait === this.#isPaused) return
 
     this.#isPaused = mustWait
