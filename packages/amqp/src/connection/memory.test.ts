@@ -1,5 +1,6 @@
 /** The node's memory for input, transactions and subscriptions, across connections. */
 import { ByteWriter, encodeMethodFrame, longstr } from '@warren/codec'
+import { FlowGate } from '@warren/resources'
 import { expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../test-support/broker-cluster.ts'
 import { bindOf, consumeOf, queueDeclare } from '../../test-support/test-client.ts'
@@ -163,11 +164,22 @@ test('a lasting memory alarm lets blocked publishers process their last read, do
   expect(clients.map(({ transport }) => transport.isPaused)).toEqual([false, false, false, false])
 })
 
-test('the last read passes whole although its messages wait for the disk (GUARD-13)', async () => {
-  const { cluster, memory, ready } = await blockWithReadInput(10 * KIB, ['memory'])
-  memory.setLimit('transit', KIB)
+test('the last read passes whole although its messages wait at a gate (GUARD-13)', async () => {
+  const { cluster, memory, clients, ready } = await blockWithReadInput(10 * KIB, ['memory'])
+  const gate = new FlowGate()
+  gate.shut()
+  memory.setLimit('transit', 0)
+  memory.open().ofVhost('/').lease('transit').grow(KIB)
+  const { dispatcher } = cluster.node().broker.directory
+  vi.spyOn(dispatcher, 'shutGateOf').mockImplementation(() => (gate.isShut ? gate : undefined))
   await cluster.pass(10_000)
+  expect(ready()).toBe(0)
+
+  gate.open()
+  await cluster.pass(2_000)
+
   expect(ready()).toBe(20)
+  expect(clients.map(({ transport }) => transport.isPaused)).toEqual([true, true, true, true])
 })
 
 test('the read of a connection that was opened during a lasting memory alarm does not pass (GUARD-13)', async () => {

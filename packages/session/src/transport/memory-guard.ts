@@ -73,7 +73,7 @@ export interface GuardedConnection {
   readonly name: string
   readonly account: Account
   readonly reading: Reading
-  readonly session: { readonly isBlocked: boolean } | undefined
+  readonly session: { readonly isBlocked: boolean; readonly isPaced: boolean } | undefined
   readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
@@ -321,7 +321,7 @@ export class MemoryGuard {
 
   #endPasses(mayContinue: boolean): void {
     for (const connection of this.#passing) {
-      if (mayContinue && connection.reading.isBusy) continue
+      if (mayContinue && (connection.reading.isBusy || connection.session?.isPaced === true)) continue
       this.#passing.delete(connection)
       connection.endReadPass()
       if (connection.account.bytesOf('input') <= INPUT_ALLOWANCE_BYTES) this.#forget(connection)
