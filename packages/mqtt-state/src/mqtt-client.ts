@@ -85,7 +85,7 @@ export class MqttClient implements MqttSession, ClientContext {
   /** The highest `connectedMs` of the fences that arrived during the connection's own takeover, or 0. */
   deferredFenceMs = 0
   /** The other nodes that were asked to raise the connection's fence. Undefined without one, and after CONNACK. */
-  fencedNodes: readonly NodeId[] | undefined = undefined
+  fencedNodes: Set<NodeId> | undefined = undefined
   #isAccepted = false
   /** These two exist once the session is open. */
   #outbound: Outbound | undefined = undefined

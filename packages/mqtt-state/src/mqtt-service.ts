@@ -296,7 +296,7 @@ export class MqttService implements BrokerExtension, ClientRegistry {
       return
     }
 
-    client.fencedNodes = nodes
+    client.fencedNodes = new Set(nodes)
     const unaware = new Set(Array.from(metadata.current.members(), ({ id, running }) => (running ? id : nodeId)))
     unaware.delete(nodeId)
     this.willFences.raise(key, connectedMs)
@@ -328,8 +328,9 @@ export class MqttService implements BrokerExtension, ClientRegistry {
     }
     timers.after(TICK_MS, () => {
       if (!client.isOpen || this.#timer === undefined || metadata.current.member(node)?.running !== true) return
-      if (metadata.reachable(node)) this.#fences.ask(node, { key, connectedMs }, answered)
-      else answered(undefined)
+      if (!metadata.reachable(node)) return answered(undefined)
+      client.fencedNodes?.add(node)
+      this.#fences.ask(node, { key, connectedMs }, answered)
     })
   }
 
