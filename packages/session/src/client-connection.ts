@@ -111,6 +111,7 @@ export class OpenConnection implements SessionHost {
   #isDraining = false
   /** GUARD-12. The part of the transport's queue that may still pass. */
   #drainableBytes = 0
+  #isInReadPass = false
   #finishedWaits = 0
   #identity: RefusedClient | undefined = undefined
 
@@ -215,6 +216,7 @@ export class OpenConnection implements SessionHost {
 
   /** Processes the remaining input despite the alarm, or returns false at the limit. No further input may follow. */
   passAlarm(): boolean {
+    this.endReadPass() // Its exemption would not last.
     const { session } = this
     if (session === undefined || session.alarmReason === undefined) return true
     const bytes = this.account.bytesOf('input') - this.#transportInput.bytes + session.blockedBytes
@@ -238,14 +240,17 @@ export class OpenConnection implements SessionHost {
   /** GUARD-13. Processes the input that was read, and reads no more. If it returns true, `endReadPass` must follow. */
   beginReadPass(): boolean {
     const { session } = this
-    if (session?.isBlocked !== true || session.isExemptFromAlarms || this.reading.isReleased) return false
+    if (session?.isInputBlocked !== true || session.isExemptFromAlarms || this.reading.isReleased) return false
+    this.#isInReadPass = true
     this.reading.setWaiting('pass', true)
     this.#setExempt(true)
     return true
   }
 
-  /** Blocks the connection again if the alarm still lasts. */
+  /** Blocks the connection again if the alarm still lasts. Idempotent. */
   endReadPass(): void {
+    if (!this.#isInReadPass) return
+    this.#isInReadPass = false
     this.#setExempt(false)
     if (!this.#isClosed) this.session?.holdsPublishes()
     this.reading.setWaiting('pass', false)

@@ -186,6 +186,11 @@ export class OpenSession implements ChannelHost {
     return [...this.channels].flatMap((channel) => channel.unackedSources())[0]?.queue.record
   }
 
+  /** Blocked, and not read any more, unlike a blocked connection that may still acknowledge deliveries. */
+  get isInputBlocked(): boolean {
+    return this.#isInputBlocked
+  }
+
   get blockedBytes(): number {
     return this.#blockedBytes
   }

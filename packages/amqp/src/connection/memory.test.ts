@@ -134,12 +134,12 @@ test.each([
   expect(ready()).toBe(2)
 })
 
-/** Four blocked publishers have each read five messages of 10 KiB. */
-async function blockWithReadInput(inputLimitBytes: number, alarms: string[]) {
+/** Four blocked publishers have each read `count` messages of 10 KiB. */
+async function blockWithReadInput(inputLimitBytes: number, alarms: string[], count = 5) {
   const { cluster, memory, open, ready } = await start()
   memory.setLimit('input', inputLimitBytes)
   const burst = Buffer.concat(
-    Array(5)
+    Array(count)
       .fill([publishFrames(10 * KIB), frame(3, Buffer.alloc(10 * KIB))])
       .flat(),
   )
@@ -162,6 +162,12 @@ test('a lasting memory alarm lets blocked publishers process their last read, do
   await cluster.quiet()
   expect(ready()).toBe(20)
   expect(clients.map(({ transport }) => transport.isPaused)).toEqual([false, false, false, false])
+})
+
+test('the only message of each blocked publisher passes too (GUARD-13)', async () => {
+  const { cluster, ready } = await blockWithReadInput(10 * KIB, ['memory'], 1)
+  await cluster.pass(10_000)
+  expect(ready()).toBe(4)
 })
 
 test('the last read passes whole although its messages wait at a gate (GUARD-13)', async () => {

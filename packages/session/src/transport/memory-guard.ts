@@ -69,11 +69,17 @@ const PASSED_BYTES_MAX = 16 * 1024 ** 2
 /** The properties of a message, and the frames that follow it in the same read. */
 const MESSAGE_OVERHEAD_BYTES = 1_048_576
 
+interface GuardedSession {
+  readonly isBlocked: boolean
+  readonly isPaced: boolean
+  readonly blockedBytes: number
+}
+
 export interface GuardedConnection {
   readonly name: string
   readonly account: Account
   readonly reading: Reading
-  readonly session: { readonly isBlocked: boolean; readonly isPaced: boolean } | undefined
+  readonly session: GuardedSession | undefined
   readonly sink: { readonly output: Backpressure; forceClose(reason: string, cause: Cause): void }
   readonly hasOrderlyEnd: boolean
   passAlarm(): boolean
@@ -307,10 +313,15 @@ export class MemoryGuard {
 
   /** GUARD-13. Returns true if any has begun. Those connections get one check's time before they may be closed. */
   #beginPasses(): boolean {
+    // The first blocked message of each channel is not charged as input.
+    const blockedBytesOf = ({ session }: GuardedConnection): number => session?.blockedBytes ?? 0
+    let excessBytes = this.#input.bytes - this.#input.limitBytes / 2
+    for (const connection of this.#connections) excessBytes += blockedBytesOf(connection)
+
     let passedBytes = 0
     for (const connection of this.#passable ?? []) {
-      if (this.#input.bytes <= this.#input.limitBytes / 2 || passedBytes >= PASSED_BYTES_MAX) break
-      const bytes = connection.account.bytesOf('input')
+      if (passedBytes >= Math.min(excessBytes, PASSED_BYTES_MAX)) break
+      const bytes = connection.account.bytesOf('input') + blockedBytesOf(connection)
       if (bytes === 0 || !connection.beginReadPass()) continue
       passedBytes += bytes
       this.#passable?.delete(connection)
