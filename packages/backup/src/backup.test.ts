@@ -542,6 +542,7 @@ test('a new leader that has the note of a batch without its messages gets them a
   cluster.network.break('a', 'b')
   cluster.network.connect('a', 'b')
   const replica = cluster.node('b').broker.directory.replica(target.record('q').uid)
+  vi.spyOn(replica, 'wouldGetGap').mockReturnValue(false) // As if the session had exceeded its limit (DEFERRED-2).
   while (!replica.notes.get('restore id')?.endsWith(' 2')) await cluster.step()
   cluster.network.port('a').hold('b')
   expect(replica.size).toBe(0)
@@ -565,6 +566,7 @@ test('a last replica that has a newer message than a batch, but not the batch, g
   cluster.network.break('a', 'b')
   cluster.network.connect('a', 'b')
   const replica = cluster.node('b').broker.directory.replica(uid)
+  vi.spyOn(replica, 'wouldGetGap').mockReturnValue(false) // As if the session had exceeded its limit (DEFERRED-2).
   while (cluster.node().broker.directory.links.openLane('b') === undefined) cluster.network.step()
   cluster.network.port('b').hold('a') // The leader sends the missing messages only after the mirror's answer.
   await target.publish('q', ['own'])
