@@ -43,7 +43,7 @@ function start() {
       output.close()
       time.soon(read)
     }
-    guard.add({ sink: { output }, destroy })
+    guard.add({ sink: { output }, destroy, account, allowQueuedInput() {} })
     deliver()
     return worker
   }

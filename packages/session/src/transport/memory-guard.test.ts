@@ -8,6 +8,7 @@ import { OutboxPool } from './outbox-pool.ts'
 import { Reading } from './reading.ts'
 
 const MIB = 1024 * 1024
+const WITHOUT_BLOCKED_INPUT = { allowQueuedInput() {}, beginReadPass: () => false }
 
 /** A node with an output share of 10 MiB. Another client holds the body that does not count towards it. */
 function start() {
@@ -38,7 +39,7 @@ function start() {
       output.close()
       time.soon(read)
     }
-    guard.add({ name, sink: { output }, destroy })
+    guard.add({ ...WITHOUT_BLOCKED_INPUT, name, sink: { output }, destroy })
     deliver()
     return { output, read }
   }
@@ -111,6 +112,7 @@ function startScripted(messageBytesMax = 20 * MIB) {
       name,
       account: own,
       reading: new Reading({ pauseReading() {}, resumeReading() {} }),
+      ...WITHOUT_BLOCKED_INPUT,
       sink: { output, forceClose: (reason: string) => closed.push(`${name}: ${reason.split(', and')[0]}`) },
       destroy: () => closed.push(name),
       /** Sets the connection's input without a read. */

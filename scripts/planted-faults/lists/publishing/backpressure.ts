@@ -50,10 +50,15 @@ export const BACKPRESSURE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn(AREA, 'packages/session/src/client-connection.ts', 'packages/amqp/src/connection/memory.test.ts', {
     'waiting-input-prolongs-an-alarm': ['this.#setDraining(true)', 'this.#setDraining(false)', 'GUARD-12'],
-    'drained-connection-ignores-alarms': ['this.#isDraining && !this.#mayDrain', 'false', 'GUARD-12'],
+    'drained-connection-ignores-alarms': ['if (!this.#mayDrain)', 'if (false)', 'GUARD-12'],
+    'passed-connection-ignores-alarms': [
+      'if (!this.#isInReadPass) return',
+      'if (this.#isInReadPass) return',
+      'GUARD-13',
+    ],
   }),
   ...faultsIn(AREA, `${TRANSPORT}/reading.ts`, `${TRANSPORT}/reading.test.ts`, {
-    'slow-reading-has-no-limit': ['this.waitingBytes < WAITING_BYTES_MAX && ', '', 'READ-3'],
+    'slow-reading-has-no-limit': ['this.slowBytes < WAITING_BYTES_MAX && ', '', 'READ-3'],
     'each-socket-reads-past-the-share': ['step.shareFilled()', 'this.#endStep()', 'READ-3'],
   }),
   ...faultsIn(AREA, `${TRANSPORT}/outbox.ts`, 'packages/amqp/src/channel/channel.test.ts', {
