@@ -58,8 +58,9 @@ export class IoThread {
       execArgv: [],
       env: {},
     })
-    let failure: unknown
-    this.#worker.on('error', (error) => {
+    // Node.js rebuilds a thread's error as a plain object, for which `Error.isError` is false.
+    let failure: Error | undefined
+    this.#worker.on('error', (error: Error) => {
       failure = error
     })
     this.#exited = new Promise((resolve) => {
@@ -67,11 +68,11 @@ export class IoThread {
         this.sockets.close()
         resolve()
         if (!this.#isStarted) {
-          start.resolve(Error.isError(failure) ? failure : new Error(`exit code ${code}`))
+          start.resolve(new Error(failure?.message ?? `exit code ${code}`, { cause: failure }))
           return
         }
         if (this.#isStopping && failure === undefined) return
-        const reason = Error.isError(failure) ? (failure.stack ?? failure.message) : `exit code ${code}`
+        const reason = failure?.stack ?? failure?.message ?? `exit code ${code}`
         onFailure(new Error(`I/O thread ${name} failed: ${reason}`, { cause: failure }))
       })
     })
