@@ -33,6 +33,7 @@
  * also from new connections.
  * GUARD-13 Each blocked publisher may hold one read (GUARD-1), so thousands of them could keep that alarm raised as well.
  * While the input exceeds half of its share, the connections from before the alarm therefore process that read, once each.
+ * A blocked connection that is still read, because it consumes, does not: its client would resume publishing.
  */
 
 import type { Cause, Clock, Log, Timer, Timers } from '@warren/kernel'
