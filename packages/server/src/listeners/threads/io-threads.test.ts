@@ -46,7 +46,12 @@ const ca = readFileSync(authority.file('ca'))
 afterAll(() => authority.remove())
 
 const WEB_SOCKET = {
-  ...{ path: '/', subprotocols: [], request: {}, idleMs: 0, upgradeTimeoutMs: 60_000, loginBytesMax: 1024 },
+  path: '/',
+  subprotocols: [],
+  request: {},
+  idleMs: 0,
+  upgradeTimeoutMs: 60_000,
+  loginBytesMax: 1024,
   frameLength: (output, start) => output.readUInt32BE(start),
 }
 
