@@ -93,6 +93,8 @@ export class SimNode {
   service: MetadataService | undefined = undefined
   /** Set from the time that the queues are open until they begin to close. */
   application: SimBroker | undefined = undefined
+  /** Unlike `application`, this stays set while the broker stops. */
+  host: SimBroker | undefined = undefined
   /** Why the latest `startApp` has failed, if it has. */
   refusal: ApplicationRefusal | undefined = undefined
   readonly #options: SimNodeOptions
@@ -109,8 +111,6 @@ export class SimNode {
   /** The description of the latest start. */
   #self: LocalMember | undefined = undefined
   #runtime: Runtime | undefined = undefined
-  /** Unlike `application`, this stays set while the broker stops. */
-  #host: SimBroker | undefined = undefined
   #disk: SimDisk
   #isBroken = false
 
@@ -535,10 +535,10 @@ export class SimNode {
       if (isSliced(world)) broker.turn.sliceQueues = 1
       checkTurnBudget(id, broker.turn)
     }
-    this.#host = new SimBroker({ id, incarnation, process, world, broker, metadata, messageLog, streams })
-    this.application = this.#host
-    onBroker(this.#host)
-    return this.#host
+    this.host = new SimBroker({ id, incarnation, process, world, broker, metadata, messageLog, streams })
+    this.application = this.host
+    onBroker(this.host)
+    return this.host
   }
 
   #stopping(): void {
@@ -549,9 +549,9 @@ export class SimNode {
   }
 
   #ended(): void {
-    const host = this.#host
+    const host = this.host
     if (host === undefined) return
-    this.#host = undefined
+    this.host = undefined
     host.end()
     this.#options.hooks.onEnded?.(host)
   }

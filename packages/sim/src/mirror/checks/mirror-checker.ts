@@ -38,11 +38,12 @@ export class MirrorChecker {
   /** Records the indexes of new messages. It runs after each event. */
   scan(): void {
     for (const node of this.#nodes.values()) {
-      const { application } = node
-      if (application === undefined) continue
-      const { messageLog } = application
+      const { host } = node
+      // A stopping node stores and confirms its peers' publishes until its queues close.
+      if (host === undefined || !host.directory.isOpen || !node.process.isAlive) continue
+      const { messageLog } = host
       if (!this.#isUnsynced.has(messageLog)) this.#isUnsynced.set(messageLog, watchSyncs(messageLog))
-      for (const queue of application.directory.localHandles()) this.#scanQueue(node, queue)
+      for (const queue of host.directory.localHandles()) this.#scanQueue(node, queue)
     }
     for (let deadLetter = this.#deadLetters.pop(); deadLetter !== undefined; deadLetter = this.#deadLetters.pop())
       this.#checkDeadLetter(deadLetter)
@@ -148,8 +149,8 @@ export class MirrorChecker {
 
   #observe(node: SimNode, queue: LeadingQueue, index: number): void {
     const position = (queue.queue ?? queue.dormant)?.positionOf(index as LogIndex)
-    if (position === undefined || node.application === undefined) return
-    const copy = this.observe(node, node.application.messageLog, queue, index, position)
+    if (position === undefined || node.host === undefined) return
+    const copy = this.observe(node, node.host.messageLog, queue, index, position)
     if (copy !== undefined && !isDeadLetter(copy)) this.#checkOrder(node.id, queue, copy)
   }
 
