@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { CommitNode, partText, refused } from '../../test-support/commit-node.ts'
 import { REMEMBERED_TICKS } from './commit-coordinator.ts'
 import { ABSENT, type Answer, DELETED, DONE, UNKNOWN, UNSENT } from './commit-protocol.ts'
-import { CommitServer } from './commit-server.ts'
+import { CommitServer, FORGET_DELAY_MS, FORGETS_MAX } from './commit-server.ts'
 
 const TEXT = partText(['m'], { acks: [5] })
 const PREPARE = { kind: 'prepare', coordinator: 2, text: TEXT }
@@ -400,4 +400,33 @@ test('a stream receives the text and the coordinator of its part', () => {
   send(PREPARE, 3)
 
   expect(requests).toMatchObject([PREPARE])
+})
+
+function forgetting(count: number) {
+  const served = serving()
+  for (let i = 0; i < count; i += 1)
+    served.server.ask(served.coordinator.uid, { kind: 'forget', id: `c${i}`, attempt: 1 }, () => {})
+  return served
+}
+
+test('the forgets for another node are sent together after a delay, and no other request waits for them', () => {
+  const { node, server, coordinator } = forgetting(2)
+  server.ask(coordinator.uid, INQUIRY as never, () => {})
+  node.time.advance(FORGET_DELAY_MS - 1)
+  expect(coordinator.requests.map(({ id }) => id)).toEqual(['c'])
+  node.time.advance(1)
+  expect(coordinator.requests.map(({ id }) => id)).toEqual(['c', 'c0', 'c1'])
+})
+
+test('a full batch of forgets is sent at once, and the next one after its own delay', () => {
+  const { node, coordinator } = forgetting(FORGETS_MAX + 1)
+  expect(coordinator.requests).toHaveLength(FORGETS_MAX)
+  node.time.advance(FORGET_DELAY_MS)
+  expect(coordinator.requests).toHaveLength(FORGETS_MAX + 1)
+})
+
+test('a stopping node sends its waiting forgets', () => {
+  const { server, coordinator } = forgetting(1)
+  server.stop()
+  expect(coordinator.requests).toMatchObject([{ kind: 'forget', id: 'c0' }])
 })

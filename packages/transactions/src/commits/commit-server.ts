@@ -17,7 +17,7 @@
 import type { GroupReply, GroupRequest, QueueDirectory, Stream, StreamDone, StreamPart } from '@warren/broker'
 import type { CommitQueue, CommitService, StagedRange } from '@warren/broker/transactions'
 import type { MetadataAccess } from '@warren/cluster'
-import { assertNever, type Cause, type LogIndex, type QueueUid } from '@warren/kernel'
+import { assertNever, type Cause, type LogIndex, type QueueUid, type Timer } from '@warren/kernel'
 import { COMMIT_QUEUE, type QueueRecord } from '@warren/model'
 import { exactCause, type Obstacle } from './commit.ts'
 import { CommitCoordinator, type CoordinatorHost, REMEMBERED_TICKS } from './commit-coordinator.ts'
@@ -38,6 +38,14 @@ import {
 import { PreparedPart } from './prepared-part.ts'
 import { splitVersion } from './split-version.ts'
 
+/**
+ * No client waits for a `forget`, so those for other nodes are sent together after this time. Sent one by one, they and
+ * their answers would be a third of the messages of a commit between two classic queues.
+ */
+export const FORGET_DELAY_MS = 100
+/** A batch of this size is sent at once, so that handling it takes the coordinators only a short turn. */
+export const FORGETS_MAX = 32
+
 /** Sends a request to the coordinator of a stream's consumer groups. */
 interface GroupRequests {
   request(stream: Stream, request: GroupRequest, done: StreamDone<GroupReply>): void
@@ -53,6 +61,9 @@ export class CommitServer implements CommitService, CoordinatorHost {
   readonly #inquiring = new Set<PreparedPart>()
   /** SERVE-5. By `keyOf`, the ticks since an inquiry was refused. They are remembered for as long as a decision. */
   readonly #refusedTicks = new Map<string, number>()
+  /** Each sends one `forget` to another node. */
+  readonly #forgets: (() => void)[] = []
+  #forgetTimer: Timer | undefined = undefined
   #isStopped = false
 
   constructor(dependencies: CommitDependencies, groups: GroupRequests) {
@@ -84,6 +95,23 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   readonly ask: Ask = (uid, request, done) => {
+    if (request.kind !== 'forget' || this.#directory.localHandle(uid) !== undefined) {
+      this.#send(uid, request, done)
+      return
+    }
+
+    this.#forgets.push(() => this.#send(uid, request, done))
+    if (this.#forgets.length >= FORGETS_MAX) this.#sendForgets()
+    else this.#forgetTimer ??= this.#dependencies.timers.after(FORGET_DELAY_MS, () => this.#sendForgets())
+  }
+
+  #sendForgets(): void {
+    this.#forgetTimer?.cancel()
+    this.#forgetTimer = undefined
+    for (const send of this.#forgets.splice(0)) send()
+  }
+
+  #send(uid: QueueUid, request: Request, done: Answered): void {
     if (this.#isStopped) return
     const { current: metadata } = this.#dependencies.metadata
     const answered: Answered = (answer) => this.later(() => done(answer))
@@ -172,6 +200,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   }
 
   stop(): void {
+    this.#sendForgets()
     this.#isStopped = true
   }
 
