@@ -17,11 +17,19 @@ export function cgroupMemoryLimitBytes(read: ReadFile = readIfPresent): number {
     ...directoriesOf('', read).flatMap((directory) => [`${directory}/memory.max`, `${directory}/memory.high`]),
     ...directoriesV1.map((directory) => `${directory}/memory.limit_in_bytes`),
   ]
-  // With cgroup v1, only this field shows the limit of an ancestor that a container cannot see.
-  const inherited = directoriesV1.map(
-    (directory) => /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`) ?? '')?.[1],
-  )
-  return lowest([...files.map((file) => read(file)), ...inherited].map(Number))
+  return lowest([...files.map((file) => read(file)), inheritedLimit(directoriesV1, read)].map(Number))
+}
+
+/**
+ * With cgroup v1, only this field shows the limit of an ancestor that a container cannot see. The innermost cgroup that
+ * has it covers the others, whose statistics take the kernel long to add up.
+ */
+function inheritedLimit(directories: readonly string[], read: ReadFile): string | undefined {
+  for (const directory of directories) {
+    const limit = /^hierarchical_memory_limit (\d+)$/m.exec(read(`${directory}/memory.stat`) ?? '')?.[1]
+    if (limit !== undefined) return limit
+  }
+  return undefined
 }
 
 /** The CPU time per second. Infinity if there is no quota, or no cgroup. */
