@@ -163,6 +163,8 @@ function searchRows({ messages, refusals, skipped }: MessageSearch): CommandRows
 interface Cursor {
   readonly record: QueueRecord
   readonly from: number
+  /** The end offset of a stream whose search has begun. */
+  readonly end?: number | undefined
 }
 
 class ClusterSearch {
@@ -209,7 +211,9 @@ class ClusterSearch {
   async #onLeader(leader: NodeId, cursors: Cursor[]): Promise<void> {
     const { limit, seconds } = this.#input
     while (cursors.length > 0 && this.found.length < limit && performance.now() < this.#endMs) {
-      const queues = cursors.slice(0, QUEUES_PER_REQUEST).map(({ record, from }) => ({ uid: record.uid, from }))
+      const queues = cursors
+        .slice(0, QUEUES_PER_REQUEST)
+        .map(({ record, from, end }) => ({ uid: record.uid, from, end }))
       const request = { ...this.#criteria, queues, limit: limit - this.found.length }
       const answer = await runOnNode(this.#context, searchQueues, leader, request)
       if (!answer.ok) {
@@ -226,8 +230,9 @@ class ClusterSearch {
       this.searched.messages += scanned
       for (const [at, { record }] of cursors.splice(0, progress.length).entries()) {
         const reached = present(progress[at])
-        const next = surplus.get(record.name)?.[0]?.index ?? (reached.kind === 'interrupted' ? reached.next : undefined)
-        if (next !== undefined) cursors.push({ record, from: next })
+        const interrupted = reached.kind === 'interrupted' ? reached : undefined
+        const next = surplus.get(record.name)?.[0]?.index ?? interrupted?.next
+        if (next !== undefined) cursors.push({ record, from: next, end: interrupted?.end })
         else if (reached.kind === 'failed') this.#skip('unavailable', record, reached.text)
         else this.searched.queues += 1
       }

@@ -62,7 +62,7 @@ export type FoundMessage = MessageLabel & {
 /** The search of one queue has reached its end, has been interrupted before the index `next`, or has failed. */
 export type QueueProgress =
   | { readonly kind: 'done' }
-  | { readonly kind: 'interrupted'; readonly next: number }
+  | { readonly kind: 'interrupted'; readonly next: number; readonly end?: number }
   | { readonly kind: 'failed'; readonly text: string }
 
 export interface SearchedQueues {
@@ -72,11 +72,15 @@ export interface SearchedQueues {
   readonly scanned: number
 }
 
+/** `end` is the end offset that a stream had when its search began, so that the search does not follow its growth. */
+const CURSOR = z.object({ uid: QUEUE_UID, from: z.int().min(0), end: z.int().min(0).optional() })
+type Cursor = z.output<typeof CURSOR>
+
 export const searchQueues = defineAction({
   name: 'searchQueues',
   summary: 'Search queues that a node leads for a message',
   input: MESSAGE_CRITERIA.extend({
-    queues: z.array(z.object({ uid: QUEUE_UID, from: z.number() })),
+    queues: z.array(CURSOR),
     limit: z.number(),
   }),
   destroys: false,
@@ -85,9 +89,9 @@ export const searchQueues = defineAction({
   async run(place, { queues, limit, ...criteria }) {
     const search = new LeaderSearch(place, contentTest(criteria), limit)
     const progress: QueueProgress[] = []
-    for (const { uid, from } of queues) {
-      const record = place.app.metadata.queueByUid(uid)
-      progress.push(record === undefined ? DONE : await search.through(record, from))
+    for (const cursor of queues) {
+      const record = place.app.metadata.queueByUid(cursor.uid)
+      progress.push(record === undefined ? DONE : await search.through(record, cursor))
       if (search.isOver) break
     }
     return ok<SearchedQueues>({ progress, found: search.found, scanned: search.scanned })
@@ -117,14 +121,14 @@ class LeaderSearch {
     return this.found.length >= this.#limit || performance.now() > this.#endMs
   }
 
-  async through(record: QueueRecord, from: number): Promise<QueueProgress> {
+  async through(record: QueueRecord, cursor: Cursor): Promise<QueueProgress> {
     if (record.leader !== this.#place.node.id) return LEADER_CHANGED
     if (this.#slices.isUsedUp) await this.#slices.next()
-    if (isStream(record)) return this.#throughStream(record, from)
+    if (isStream(record)) return this.#throughStream(record, cursor)
 
     const scan = this.#place.app.scanMessages(record)
     if (scan === undefined) return DONE
-    scan.next = from
+    scan.next = cursor.from
     const progress = await this.#throughQueue(record, scan)
     this.scanned += scan.scannedCount
     const hasDamage = progress.kind === 'done' && scan.damagedCount > 0
@@ -165,17 +169,20 @@ class LeaderSearch {
     if (found !== undefined) this.found.push(found)
   }
 
-  async #throughStream(record: QueueRecord, from: number): Promise<QueueProgress> {
+  async #throughStream(record: QueueRecord, cursor: Cursor): Promise<QueueProgress> {
     const { streams } = this.#place.app
     const status = await askStream<StreamStatus>(this.#place, record, (stream, done) => stream.status(done))
     if (!status.ok) return { kind: 'failed', text: actionErrorText(status.error) }
     const stream = streams.queue(record)
     if (stream.kind !== 'stream') return DONE // The stream has been deleted.
 
-    const range = { from: Math.max(from, status.value.firstOffset), end: status.value.committed.endOffset }
+    const { firstOffset, committed } = status.value
+    const from = Math.max(cursor.from, firstOffset)
+    // A reader would wait for the offsets beyond the committed end.
+    const end = Math.min(cursor.end ?? committed.endOffset, committed.endOffset)
     try {
-      for await (const message of streamMessages(stream, range, streams.decompress)) {
-        if (message.index > range.from && this.isOver) return { kind: 'interrupted', next: message.index }
+      for await (const message of streamMessages(stream, { from, end }, streams.decompress)) {
+        if (message.index > from && this.isOver) return { kind: 'interrupted', next: message.index, end }
         this.scanned += 1
         if (this.#test(message.source, message.contentStart)) this.found.push(foundMessage(record, message))
         if (this.#slices.isUsedUp) await this.#slices.next()
