@@ -328,7 +328,7 @@ export class MetadataService implements MetadataAccess {
   propose(command: Command, done: ProposeDone, initiator?: Initiator): void {
     const { timers, proposalFilters = [], isStarting } = this.#options
     const guarded = isStarting?.() === true ? done : this.#partition.pair.guardRevocation(command, done)
-    if (this.#isCutOff) timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT })))
+    if (this.#isCutOff) timers.soon(() => done(fail({ kind: 'unavailable', text: CUT_OFF_TEXT, isNotSubmitted: true })))
     else proposeThrough(proposalFilters, this.#replica, command, guarded, initiator)
   }
 

@@ -88,7 +88,7 @@ test('a stopped service has no timers and no lanes, refuses requests, and can be
 
   expect(time.pendingTimers).toBe(0)
   expect(lanes.listener).toBeUndefined()
-  expect(call('propose', addVhost('v'))).toMatchObject([fail({ kind: 'unavailable' })])
+  expect(call('propose', addVhost('v'))).toMatchObject([fail({ kind: 'unavailable', isNotSubmitted: true })])
   expect(call('promoteSite', {})).toMatchObject([fail({ kind: 'unavailable' })])
   expect(call('stop')).toHaveLength(1)
 })

@@ -486,7 +486,7 @@ export class MetadataReplica {
   }
 
   #failSoon(done: ProposeDone, text: string): void {
-    this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text })))
+    this.#options.timers.soon(() => done(fail({ kind: 'unavailable', text, isNotSubmitted: true })))
   }
 }
 

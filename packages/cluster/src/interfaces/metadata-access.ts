@@ -188,7 +188,12 @@ export const DEFAULT_CLUSTER_SETTINGS: ClusterSettings = {
 }
 
 /** No majority, no leader or no answer before the deadline: the command may or may not take effect later. */
-export type Unavailable = { readonly kind: 'unavailable'; readonly text: string }
+export type Unavailable = {
+  readonly kind: 'unavailable'
+  readonly text: string
+  /** The change was refused before it was submitted, so it cannot take effect. */
+  readonly isNotSubmitted?: true
+}
 
 export type ProposeOutcome = Result<CommandOk, DomainError | Unavailable>
 

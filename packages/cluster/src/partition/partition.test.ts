@@ -109,7 +109,7 @@ test('three disc nodes: the minority pauses and refuses, and serves again after 
   cluster.run(5000)
   const refused = c.propose(addVhost('minority'))
   cluster.run(10)
-  expect(refused()).toMatchObject({ ok: false, error: { kind: 'unavailable' } })
+  expect(refused()).toMatchObject({ ok: false, error: { kind: 'unavailable', isNotSubmitted: true } })
   expect(a.commit(addVhost('majority')).ok).toBe(true)
   expect(c.service.status().lineage).toBe(0)
   cluster.network.heal()

@@ -29,6 +29,7 @@ import {
   missing,
   notAuthorised,
   notFound,
+  notSubmitted,
   unavailable,
 } from '../http/http-error.ts'
 import { CREATED, NO_CONTENT, type Reply } from '../http/reply.ts'
@@ -210,7 +211,7 @@ export function accepted<Value>(outcome: Outcome<Value>, refused?: Wording, inpu
 
 function refusalOf(error: ActionError): HttpError {
   const reason = actionErrorText(error)
-  if (error.kind === 'unavailable') return unavailable(reason)
+  if (error.kind === 'unavailable') return error.isNotSubmitted === true ? notSubmitted(reason) : unavailable(reason)
   if (error.kind === 'accessRefused') return accessRefused()
   if (error.kind === 'forbidden') return notAuthorised(reason)
   if (error.kind === 'protected') return new HttpError(412, { error: 'precondition_failed', reason })

@@ -108,5 +108,5 @@ export function recordRefusedChange(
     related: source ?? exchange,
     detail: details.filter((detail) => detail !== undefined).join(', '),
   }
-  reportRefusal(app, subject, ERROR_KINDS[error.status] ?? 'rejected')
+  reportRefusal(app, subject, error.isNotSubmitted ? 'notSubmitted' : (ERROR_KINDS[error.status] ?? 'rejected'))
 }

@@ -9,6 +9,8 @@ export class HttpError extends Error {
   readonly headers: Readonly<Record<string, string>>
   /** Only the console receives these, so that programs get exactly RabbitMQ's body. */
   problems: readonly Problem[] = []
+  /** Status 503 leaves the outcome of a change unknown, unless this is set. */
+  isNotSubmitted = false
 
   constructor(status: number, body?: Json, headers: Readonly<Record<string, string>> = {}) {
     super(`HTTP ${status}`)
@@ -59,6 +61,13 @@ export function notAuthorised(reason: string): HttpError {
 /** RabbitMQ's response does not say which permission is missing. */
 export function accessRefused(): HttpError {
   return notAuthorised('Access refused.')
+}
+
+/** Status 503 for a request that has changed nothing. */
+export function notSubmitted(reason: string, error = 'unavailable'): HttpError {
+  const response = new HttpError(503, { error, reason })
+  response.isNotSubmitted = true
+  return response
 }
 
 export function unavailable(reason: string): HttpError {

@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 import { decodeText, type ExactJson, type JsonProblem, parseJson, type Result } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { type Account, type Lease, memoryRefusalText } from '@warren/resources'
-import { badRequest, HttpError } from './http-error.ts'
+import { badRequest, HttpError, notSubmitted } from './http-error.ts'
 
 export type JsonObject = { readonly [name: string]: Json }
 
@@ -48,8 +48,7 @@ export class RequestBodies {
         if (refusal === undefined) return undefined
 
         const hasProgress = await this.#awaitRelease()
-        if (!hasProgress)
-          return new HttpError(503, { error: 'service_unavailable', reason: memoryRefusalText(refusal) })
+        if (!hasProgress) return notSubmitted(memoryRefusalText(refusal), 'service_unavailable')
       }
     })
   }

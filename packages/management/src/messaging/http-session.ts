@@ -31,7 +31,7 @@ import {
 } from '@warren/session'
 import { noPermissionsIn } from '../access/caller.ts'
 import type { Call } from '../endpoint/call.ts'
-import { accessRefused, badRequest, type HttpError, missing, unavailable } from '../http/http-error.ts'
+import { accessRefused, badRequest, type HttpError, missing, notSubmitted, unavailable } from '../http/http-error.ts'
 
 const HTTP = { name: 'http', metricsLabel: 'http' }
 /** For a change of the topology, which an operator needs most when clients have used up the limits. */
@@ -133,7 +133,7 @@ export class HttpSession {
   static async open(app: AppControl, login: HttpLogin): Promise<HttpSession> {
     const { servingBroker } = app
     const refusal = servingBroker === undefined ? siteRefusal(app) : undefined
-    if (refusal !== undefined) throw unavailable(refusal)
+    if (refusal !== undefined) throw notSubmitted(refusal)
     if (servingBroker === undefined)
       throw new BrokerRefusal(
         ReplyCode.connectionForced,
@@ -313,7 +313,9 @@ export async function asUser<Value>(
     return await work(session)
   } catch (error) {
     if (!(error instanceof BrokerRefusal)) throw error
-    const response = error.code === ReplyCode.connectionForced ? unavailable(error.message) : refuse(error)
+    // A session that was closed may have submitted its request, but one that did not open has not.
+    const closed = session === undefined ? notSubmitted : unavailable
+    const response = error.code === ReplyCode.connectionForced ? closed(error.message) : refuse(error)
     throw response.explained(...error.problems)
   } finally {
     session?.close()

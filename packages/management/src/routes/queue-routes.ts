@@ -50,7 +50,7 @@ import {
   required,
 } from '../endpoint/endpoint.ts'
 import { consumerTimeouts, queueOf, queueViews, statisticsOf } from '../endpoint/lookups.ts'
-import { badRequest, HttpError, notFound } from '../http/http-error.ts'
+import { badRequest, type HttpError, notFound, notSubmitted } from '../http/http-error.ts'
 import { CREATED, json, list, NO_CONTENT, type Reply } from '../http/reply.ts'
 import { type JsonObject, textOf } from '../http/request-body.ts'
 import { requestAsUser } from '../messaging/http-session.ts'
@@ -389,11 +389,13 @@ function newReplicaOf(call: Call, body: JsonObject): ActionInput<typeof addRepli
 function replicaRefused(error: ActionError): HttpError | undefined {
   if (error.kind === 'rejected' || error.kind === 'unavailable') return undefined
   if (error.kind === 'missing') return badRequest('Node is not a cluster member')
-  return replicaUnavailable(error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error))
+  const response = replicaUnavailable(error.kind === 'lastReplica' ? 'last_node' : actionErrorText(error))
+  response.isNotSubmitted = error.kind !== 'outcomeUnknown'
+  return response
 }
 
 function replicaUnavailable(reason: string): HttpError {
-  return new HttpError(503, { error: 'service_unavailable', reason })
+  return notSubmitted(reason, 'service_unavailable')
 }
 
 function growInput(

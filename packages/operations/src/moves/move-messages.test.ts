@@ -106,14 +106,14 @@ describe('starting a move', () => {
     const { uid } = recordOf(place, 'source')
     place.app.barrier = async () => place.app.do({ kind: 'deleteQueue', vhost: '/', name: 'source', uid, force: false })
 
-    expect(await move(place)).toEqual(failure('unavailable', 'retry in a moment'))
+    expect(await move(place)).toMatchObject(failure('unavailable', 'retry in a moment'))
   })
 
   test('fails while too many jobs are running', async () => {
     const { place } = setUp()
     while (place.app.jobs.hasCapacity) place.app.jobs.add({ facts: { state: 'running' } })
 
-    expect(await move(place, { isDryRun: false })).toEqual(failure('unavailable', 'too many jobs'))
+    expect(await move(place, { isDryRun: false })).toMatchObject(failure('unavailable', 'too many jobs'))
   })
 })
 

@@ -11,12 +11,12 @@ import {
   type ActionContext,
   defineAction,
   defineQueueAction,
+  notSubmitted,
   type Outcome,
   type RequiredAccess,
   refusal,
   seesUser,
   seesVhost,
-  unavailable,
 } from '../registry/action.ts'
 import { confirmedRange } from '../registry/counted-range.ts'
 import type { FoundEffects } from '../registry/effects.ts'
@@ -67,7 +67,7 @@ export const moveMessages = defineQueueAction({
     const action = order.value.range === undefined ? startMove : startConfirmedMove
     const started = await runOnQueue(context, action, queue, order.value)
     if (!started.ok) return started
-    if ('refused' in started.value) return unavailable(LEADER_REFUSALS[started.value.refused])
+    if ('refused' in started.value) return notSubmitted(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
   },
   route: { at: 'POST /queues/:vhost/:name/messages/move', section: 'Messages', body: MOVE_FORM, responds: 'json' },

@@ -5,7 +5,7 @@ import { type MqttOperations, MqttService } from '@warren/mqtt-state'
 import type { SessionError } from '@warren/session'
 import type { AppControl } from '../node/node-control.ts'
 import { siteRefusal } from '../node/site-refusal.ts'
-import { type Outcome, refusal, unavailable } from '../registry/action.ts'
+import { notSubmitted, type Outcome, refusal, unavailable } from '../registry/action.ts'
 
 export async function askMqtt<Value>(
   app: AppControl,
@@ -22,6 +22,6 @@ export function mqttOf(app: AppControl, vhost: VhostName): Outcome<MqttOperation
   const value = app.servingBroker?.extension(MqttService).operations
   if (app.metadata.vhost(vhost) === undefined) return refusal('missing', `Virtual host '${vhost}' does not exist`)
   return value === undefined
-    ? unavailable(siteRefusal(app) ?? 'this node is paused by partition handling')
+    ? notSubmitted(siteRefusal(app) ?? 'this node is paused by partition handling')
     : { ok: true, value }
 }

@@ -223,6 +223,11 @@ export function unavailable(text: string): Failure<ActionError> {
   return fail({ kind: 'unavailable', text })
 }
 
+/** For a change that was refused before it was submitted. After `unavailable`, the outcome is unknown. */
+export function notSubmitted(text: string): Failure<ActionError> {
+  return fail({ kind: 'unavailable', text, isNotSubmitted: true })
+}
+
 export function actionErrorText(error: ActionError): string {
   return hasOwnText(error) ? error.text : domainErrorText(error).text
 }

@@ -15,6 +15,7 @@ import {
   type ActionError,
   type AnyAction,
   actionErrorText,
+  notSubmitted,
   type Outcome,
   type QueueAction,
   refusal,
@@ -98,7 +99,7 @@ function refusalBySite(
 ): Outcome<never> | undefined {
   if (changesMessages === undefined) return undefined
   const text = siteRefusal({ metadata: app.metadata, isStandby: app.isStandby && changesMessages === true })
-  return text === undefined ? undefined : unavailable(text)
+  return text === undefined ? undefined : notSubmitted(text)
 }
 
 async function forward<Output>(

@@ -51,6 +51,7 @@ import {
   type MembershipControl,
   type NodeTotals,
   type NodeView,
+  recordedKind,
   reportRefusal,
   type ScrapedFacts,
   type ShovelControl,
@@ -205,7 +206,7 @@ export class RunningApp implements AppControl {
     const outcome = await new Promise<ProposeOutcome>((resolve) => metadata.propose(command, resolve, { actor }))
     if (outcome.ok || actor === undefined) return outcome
     const subject = commandSubject(command, this.metadata)
-    if (subject !== undefined) reportRefusal(this, subject, outcome.error.kind)
+    if (subject !== undefined) reportRefusal(this, subject, recordedKind(outcome.error))
     return outcome
   }
 
