@@ -20,6 +20,7 @@ import {
   type JsonObject,
   type Outcome,
   type QueueAction,
+  recordedKind,
   runAction,
   runOnQueue,
 } from '@warren/operations'
@@ -40,6 +41,7 @@ import {
 import { checkRequest, declaredInput } from './declared-input.ts'
 import { changeRefused, queueRefusal, refused } from './failures.ts'
 import { effectsReply } from './intent.ts'
+import { recordRefusedChange } from './refused-changes.ts'
 
 /** Returns RabbitMQ's wording where a command has its own, and undefined for the usual one. */
 export type Wording = (error: ActionError, context: AppContext) => ControlReply | undefined
@@ -91,13 +93,22 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
       const command = commands.find((one) => requestNames(one).includes(request.command)) ?? first
       const intent = context.intent ?? olderIntent(command, request)
       const stale = command.catchesUp === undefined && intent.kind === 'run' ? [] : await catchUp(app)
-      checkRequest(untyped, command, request)
-      const declared = declaredInput(untyped, command, request) as z.input<Schema> // The action validates it.
-      const input = adapter.input?.(context, declared) ?? declared
-      const failed = (error: ActionError) => adapter.refused?.(error, context) ?? declaredFailure(command, error)
-      const queue = 'takesQueue' in action ? await (adapter.queue?.(context) ?? subjectOf(context, action)) : undefined
+      const { input, queue } = await recordingRefusal(context, async () => {
+        checkRequest(untyped, command, request)
+        const declared = declaredInput(untyped, command, request) as z.input<Schema> // The action validates it.
+        return {
+          input: adapter.input?.(context, declared) ?? declared,
+          queue: 'takesQueue' in action ? await (adapter.queue?.(context) ?? subjectOf(context, action)) : undefined,
+        }
+      })
+      const failed = (error: ActionError): ControlReply => {
+        const reply = adapter.refused?.(error, context) ?? declaredFailure(command, error)
+        if (reply.kind === 'error') recordRefusedChange(context, recordedKind(error))
+        return reply
+      }
       const verdict = await checkEffects(context, action, { intent, input, queue })
       if (!verdict.ok) return failed(verdict.error)
+      if (verdict.value.kind === 'exceeded') recordRefusedChange(context, 'conflict')
       if (verdict.value.kind !== 'run') return effectsReply(verdict.value)
 
       const bounded = { ...context, confirmed: verdict.value.confirmed }
@@ -108,6 +119,16 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
       if (adapter.reply !== undefined) return adapter.reply(outcome.value, context, input, queue)
       return declaredReply(command, outcome.value, input, context, command.catchesUp === 'orWarns' ? stale : [])
     },
+  }
+}
+
+/** A CommandRefusal of `prepare` gets an entry in the history, unless it is a usage error, which has a `reason`. */
+async function recordingRefusal<Value>(context: AppContext, prepare: () => Promise<Value>): Promise<Value> {
+  try {
+    return await prepare()
+  } catch (error) {
+    if (error instanceof CommandRefusal && error.failure.reason === undefined) recordRefusedChange(context, error.kind)
+    throw error
   }
 }
 
@@ -190,7 +211,7 @@ export async function queueArgument(
   // The queue may have been declared on another node a moment ago.
   if (app.metadata.queue(vhost, name) === undefined) await app.barrier()
   const queue = app.metadata.queue(vhost, name)
-  if (queue === undefined) throw new CommandRefusal(noQueue)
+  if (queue === undefined) throw new CommandRefusal(noQueue, 'notFound')
   return queue
 }
 

@@ -47,10 +47,13 @@ export function done(value: Json): ControlReply {
 export class CommandRefusal extends Error {
   override readonly name = 'CommandRefusal'
   readonly failure: Failure
+  /** The kind of the error, for the history of changes. */
+  readonly kind: string
 
-  constructor(failure: Failure) {
+  constructor(failure: Failure, kind = 'rejected') {
     super(failure.text)
     this.failure = failure
+    this.kind = kind
   }
 }
 
