@@ -4,7 +4,7 @@
  */
 import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import type { Cause } from '@warren/kernel'
+import { type Cause, freeBuffer } from '@warren/kernel'
 import type { DirectWriter, OpenSocket, ReadOptions, SocketEvents } from '../sockets/open-socket.ts'
 import {
   copiesDuringWrite,
@@ -213,13 +213,18 @@ export class SocketRelay implements SocketEvents, DirectWriter {
     if (written === bytes) return
 
     const restBytes = bytes - written
-    let rest = ring.subarray(start + written, start + bytes)
-    if (!copiesDuringWrite(socket, restBytes)) {
-      rest = Buffer.allocUnsafe(restBytes)
-      copyShared(rest, 0, ring, start + written, restBytes)
-    }
     if (this.#writes.push(restBytes) === 1) this.#host.watch(this)
-    stream.write(rest, this.#written)
+    if (copiesDuringWrite(socket, restBytes)) {
+      stream.write(ring.subarray(start + written, start + bytes), this.#written)
+      return
+    }
+
+    const rest = Buffer.allocUnsafeSlow(restBytes)
+    copyShared(rest, 0, ring, start + written, restBytes)
+    stream.write(rest, (error?: Error | null) => {
+      if (!error) freeBuffer(rest.buffer)
+      this.#written(error)
+    })
   }
 
   #writeNow(socket: Socket, ring: Buffer, start: number, bytes: number): number {
