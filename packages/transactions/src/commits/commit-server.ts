@@ -40,7 +40,8 @@ import { splitVersion } from './split-version.ts'
 
 /**
  * No client waits for a `forget`, so those for other nodes are sent together after this time. Sent one by one, they and
- * their answers would be a third of the messages of a commit between two classic queues.
+ * their answers would be a third of the messages of a commit between two classic queues. If this node crashes
+ * meanwhile, the coordinators keep those decisions for `REMEMBERED_TICKS`.
  */
 export const FORGET_DELAY_MS = 100
 /** A batch of this size is sent at once, so that handling it takes the coordinators only a short turn. */
@@ -61,7 +62,7 @@ export class CommitServer implements CommitService, CoordinatorHost {
   readonly #inquiring = new Set<PreparedPart>()
   /** SERVE-5. By `keyOf`, the ticks since an inquiry was refused. They are remembered for as long as a decision. */
   readonly #refusedTicks = new Map<string, number>()
-  /** Each sends one `forget` to another node. */
+  /** Each function sends one `forget` to another node. */
   readonly #forgets: (() => void)[] = []
   #forgetTimer: Timer | undefined = undefined
   #isStopped = false

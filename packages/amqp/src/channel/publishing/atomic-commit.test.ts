@@ -151,6 +151,7 @@ describe.each([
     for (const queue of ['first', 'second']) client.publish(1, queue, body, PERSISTENT)
     expect((await client.call(1, COMMIT)).method.kind).toBe('tx.commit-ok')
     expect((await drain('first', 'second')).map((text) => text.length - body.length)).toEqual([7, 8])
+    await cluster.pass(100) // A coordinator on another node gets the forget after this time.
     for (const name of ['a', 'b', 'c']) {
       const { commits, memory, directory } = cluster.node(name).broker
       const notes = [...directory.localQueues()].flatMap((queue) => queue.notes.startingWith('transaction c'))

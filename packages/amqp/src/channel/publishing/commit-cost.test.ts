@@ -1,5 +1,5 @@
 // The syncs on all nodes, and the round trips between nodes until `tx.commit-ok`, of workers that commit without a pause.
-// transactions.md has these figures.
+// transactions.md has these figures. The forgets for other nodes follow later in batches, and are not counted.
 import { plainToTable } from '@warren/codec'
 import { MemoryDisk } from '@warren/fakes'
 import { afterEach, expect, test, vi } from 'vitest'
