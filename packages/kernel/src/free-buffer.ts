@@ -1,5 +1,5 @@
 /** Smaller buffers are left to the garbage collector, which costs less than freeing each. */
-const FREED_BYTES_MIN = 16 * 1024
+export const FREED_BYTES_MIN = 16 * 1024
 
 /**
  * Frees a buffer now, because V8 runs a full collection for every 64 MiB of them. This empties every view of the buffer,

@@ -4,7 +4,7 @@
  */
 import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { type Cause, freeBuffer } from '@warren/kernel'
+import { type Cause, FREED_BYTES_MIN, freeBuffer } from '@warren/kernel'
 import type { DirectWriter, OpenSocket, ReadOptions, SocketEvents } from '../sockets/open-socket.ts'
 import {
   copiesDuringWrite,
@@ -219,10 +219,11 @@ export class SocketRelay implements SocketEvents, DirectWriter {
       return
     }
 
-    const rest = Buffer.allocUnsafeSlow(restBytes)
+    const isFreed = restBytes >= FREED_BYTES_MIN
+    const rest = isFreed ? Buffer.allocUnsafeSlow(restBytes) : Buffer.allocUnsafe(restBytes)
     copyShared(rest, 0, ring, start + written, restBytes)
     stream.write(rest, (error?: Error | null) => {
-      if (!error) freeBuffer(rest.buffer)
+      if (isFreed && !error) freeBuffer(rest.buffer)
       this.#written(error)
     })
   }
