@@ -67,6 +67,8 @@ test('a change that a standby node does not submit is a refusal', async () => {
 test.each([
   ['change_password', ['nobody', 'secret']],
   ['set_parameter', ['shovel', 's', '{"secret']],
+  ['set_parameter', ['shovel', '{"password":"secret"}', 's']],
+  ['set_global_parameter', ['{"password":"secret"}', 'name']],
   ['set_vhost_limits', ['{"secret']],
   ['import_definitions', ['{"secret']],
 ])('the entry of %s has no password or value', async (command, words) => {
@@ -88,4 +90,13 @@ test.each([
 
   expect(reply.kind).toBe('error')
   expect(entries).toEqual([])
+})
+
+test('a refused promotion has an entry, but its dry run has none', async () => {
+  const { node, entries } = setUp()
+  node.promoteSite = async () => ({ ok: false, error: { kind: 'notStandby' } })
+  await run(node, 'promote_standby', [], { options: { 'dry-run': true } })
+  await run(node, 'promote_standby', [], { options: { force: true } })
+
+  expect(entries).toMatchObject([{ kind: 'cluster', detail: 'promotion', outcome: 'refused' }])
 })

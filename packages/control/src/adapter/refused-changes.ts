@@ -21,7 +21,7 @@ const MOVE = { action: 'purge', kind: 'queue', detail: 'move, copy or deletion' 
 const USER = { action: 'change', kind: 'user', isGlobal: true } as const
 const VHOST = { action: 'change', kind: 'vhost', isGlobal: true } as const
 const CLUSTER = { action: 'change', kind: 'cluster', isGlobal: true } as const
-const MUTE = { action: 'set', kind: 'parameter', detail: 'muted finding', isGlobal: true } as const
+const MUTE = { action: 'set', kind: 'parameter', detail: 'muted finding', name: '', isGlobal: true } as const
 
 /** The commands of actions whose success has an entry in the history, by the name in the request. */
 export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
@@ -79,6 +79,7 @@ export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
   import_definitions: { ...CLUSTER, detail: 'import of definitions', name: '' },
   set_cluster_name: { ...CLUSTER, detail: 'name' },
   enable_feature_flag: { ...CLUSTER, detail: 'feature flag' },
+  promote_standby: { ...CLUSTER, detail: 'promotion' },
   switchover: { ...CLUSTER, detail: 'switchover' },
 }
 
@@ -86,12 +87,14 @@ function setAndClear(noun: string, change: Omit<CommandChange, 'action'>): Recor
   return { [`set_${noun}`]: { ...change, action: 'set' }, [`clear_${noun}`]: { ...change, action: 'delete' } }
 }
 
-/** `error` is the kind of the error. */
-export function recordRefusedChange({ app, request }: AppContext, error: string): void {
+/** Records that the request's command was refused, if it changes an object. `error` is the kind of the error. */
+export function recordRefusedChange({ app, request }: Pick<AppContext, 'app' | 'request'>, error: string): void {
   const change = COMMAND_CHANGES[request.command]
   if (change === undefined || request.options['dry-run'] === true || isRefusalRecorded()) return
 
-  const [component, name = ''] = change.hasComponent ? request.arguments : [undefined, request.arguments[0]]
+  // A value in JSON, which may contain a secret, takes the place of a name if the operator swaps two arguments.
+  const names = request.arguments.slice(0, 2).map((word) => (/^\s*[{["]/.test(word) ? '' : word))
+  const [component, name = ''] = change.hasComponent ? names : [undefined, names[0]]
   const vhost = (change.isGlobal ? '' : vhostOption(request)) as VhostName // Looked up.
   // Each vhost has a share of the history (CHANGES-3), so a mistyped name would shrink all shares.
   const isMissing = vhost !== '' && app.metadata.vhost(vhost) === undefined

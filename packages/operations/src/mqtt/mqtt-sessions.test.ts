@@ -98,5 +98,5 @@ test.each([
   ['/', 'unavailable'],
   ['absent', 'missing'],
 ])('on a paused node, deleting a session in vhost %s fails as %s', async (vhost, kind) => {
-  expect(await runAction(definedNode(), deleteMqttSession, { vhost, clientId: 'a' })).toEqual(failure(kind))
+  expect(await runAction(definedNode(), deleteMqttSession, { vhost, clientId: 'a' })).toMatchObject(failure(kind))
 })

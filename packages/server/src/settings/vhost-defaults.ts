@@ -1,7 +1,7 @@
 /** Gives a new virtual host the limits, operator policies and users that the configuration has for it. */
 import type { ProposalFilter, ProposeOutcome } from '@warren/cluster'
 import type { VhostDefaults } from '@warren/config'
-import type { VhostName } from '@warren/kernel'
+import { fail, type VhostName } from '@warren/kernel'
 import { type Command, compilePattern, LIMITS_NAME, VHOST_LIMITS } from '@warren/model'
 
 type Hash = (password: string) => string
@@ -51,7 +51,10 @@ export function vhostDefaultsFilter(defaults: VhostDefaults, hash: Hash): Propos
     proposeAll([command, ...restrictionCommands(defaults, command.name)], (first) => {
       proposeAll(first.some(isFailure) ? [] : userCommands(defaults, command.name, hash), (second) => {
         const outcome = [...first, ...second].find(isFailure) ?? first[0]
-        if (outcome !== undefined) done(outcome)
+        if (outcome === undefined) return
+        // Once the virtual host was submitted, the change as a whole may have taken effect.
+        const isPartial = outcome !== first[0] && !outcome.ok && outcome.error.kind === 'unavailable'
+        done(isPartial ? fail({ kind: 'unavailable', text: outcome.error.text }) : outcome)
       })
     })
   }

@@ -41,6 +41,7 @@ import {
   waitUntil,
 } from '../../adapter/command.ts'
 import { badArgument, EXIT_BAD_DATA, EXIT_SOFTWARE, EXIT_USAGE, refused, wrongState } from '../../adapter/failures.ts'
+import { recordRefusedChange } from '../../adapter/refused-changes.ts'
 import { alarmFact, listenerFact, quorumLossWarnings } from '../node/node-commands.ts'
 import { forget } from './forget-node.ts'
 
@@ -105,7 +106,10 @@ async function promote({ node, request }: CommandContext): Promise<ControlReply>
   if (node.appState === 'stopped') return wrongState('running')
   allowOptions(request, ['dry-run', 'force'])
   const input = { dry_run: flagOption(request, 'dry-run'), force: flagOption(request, 'force') }
-  return done(accepted(await runPromotion(node, input)))
+  const outcome = await runPromotion(node, input)
+  const app = node.app()
+  if (!outcome.ok && app !== undefined) recordRefusedChange({ app, request }, outcome.error.kind)
+  return done(accepted(outcome))
 }
 
 async function awaitOnlineNodes(context: AppContext): Promise<ControlReply> {
