@@ -21,8 +21,8 @@ export function cgroupMemoryLimitBytes(read: ReadFile = readIfPresent): number {
 }
 
 /**
- * With cgroup v1, only this field shows the limit of an ancestor that a container cannot see. The innermost cgroup that
- * has it covers the others, whose statistics take the kernel long to add up.
+ * With cgroup v1, only `hierarchical_memory_limit` shows the limit of an ancestor that a container cannot see. The
+ * innermost cgroup that has the field covers the others, whose statistics take the kernel long to add up.
  */
 function inheritedLimit(directories: readonly string[], read: ReadFile): string | undefined {
   for (const directory of directories) {

@@ -177,7 +177,7 @@ export class Endings {
       // A replaced leader may have written to the deleted queue, and its successor to this one.
       const isReplaced = record.epoch !== queue.record.epoch
       if (isReplaced && this.#isRecreated(target) && !isOwed) continue
-      const isStopping = node.application === undefined // The queues of this node have not been scanned since.
+      const isStopping = node.application === undefined // No scan sees the event in which its queues close.
       if (target.entries.has(deadLetter) || (isStopping && target.record.leader === node.id)) {
         this.#ledger.confirm(uid, deadLetter)
         if (!isStopping) this.#checker.checkMessage(uid, deadLetter)
