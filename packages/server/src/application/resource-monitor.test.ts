@@ -409,15 +409,27 @@ test("a blocked vhost does not delay the node's alarm beyond 85 % of the configu
   expect(monitor.alarms).toEqual(['memory'])
 })
 
+/** The free space of an absent directory is unknown, which sets no limit. */
+const AMPLE = { ...PLENTY, memoryAbsolute: 65_536 * MIB, dataDirectory: `${tmpdir()}/absent/directory` }
+const LITTLE_DISK = {
+  ...AMPLE,
+  dataDirectory: tmpdir(),
+  diskFreeBytesMin: (await freeDiskSpace(tmpdir())).availableBytes - 2048 * MIB,
+}
+
 test.each([
   { node: 'an idle node', workMs: 1, limits: PLENTY, samples: 1 },
-  { node: 'a busy node', workMs: 10, limits: PLENTY, samples: 8 },
+  { node: 'a busy node with ample resources', workMs: 10, limits: AMPLE, samples: 2 },
+  { node: 'a busy node with little memory', workMs: 10, limits: { ...AMPLE, memoryAbsolute: 4096 * MIB }, samples: 8 },
+  { node: 'a busy node with little disk space', workMs: 10, limits: LITTLE_DISK, samples: 8 },
   { node: 'an idle node with an alarm', workMs: 1, limits: { ...PLENTY, memoryAbsolute: 1 }, samples: 8 },
-])('$node takes $samples samples in eight periods', ({ workMs, limits, samples }) => {
+])('$node takes $samples samples in eight periods', async ({ workMs, limits, samples }) => {
   const setTimer = vi.spyOn(globalThis, 'setInterval')
   const utilization = vi.spyOn(performance, 'eventLoopUtilization')
   const others = { alarms: vi.fn(() => new Set()), vhostAlarms: () => [], tell: () => {} }
-  const monitor = new ResourceMonitor({ limits, broker: DEAF, stores: NO_MESSAGES, others })
+  const heapBytesMax = 2 * AMPLE.memoryAbsolute
+  const monitor = new ResourceMonitor({ limits, broker: DEAF, stores: NO_MESSAGES, others, heapBytesMax })
+  await monitor.sample()
   const sample = vi.spyOn(monitor, 'sample')
   const [endPeriod] = setTimer.mock.lastCall
   others.alarms.mockClear()

@@ -29,6 +29,10 @@ const SAMPLE_MS = 250
 const IDLE_MS_MAX = 5
 /** An idle node samples once in this many periods, because other programs may fill the disk. */
 const IDLE_PERIODS = 8
+/** A busy node samples once in this many periods while it has `AMPLE_BYTES` of both memory and disk space. */
+const AMPLE_PERIODS = 4
+/** The distance from the point where an alarm is near. No node takes this much in `AMPLE_PERIODS`. */
+const AMPLE_BYTES = 4 * 1024 ** 3
 /**
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
  */
@@ -141,6 +145,8 @@ export class ResourceMonitor {
   readonly #blocking = new Set<Alarm>()
   /** The resources whose alarms are near, with the time since when, or since the last garbage collection for them. */
   readonly #near = new Map<Alarm, number>()
+  /** How much of each resource could be taken at the last sample before its alarm was near. */
+  readonly #spareBytes = { memory: 0, disk: 0 }
   #diskFreeBytes: number | undefined = undefined
   #isDiskFull = false
   #isBacklogFull = false
@@ -262,9 +268,11 @@ export class ResourceMonitor {
     this.#periods += 1
 
     const isVhostShort = this.vhostAlarms.length > 0 || this.#vhosts?.has('memory') === true
-    const isShort = this.#raised.size > 0 || isVhostShort || this.#stores.isDiskFull
-    if (isIdle && !isShort && this.#periods % IDLE_PERIODS !== 0) this.#blockAll()
-    else void this.sample()
+    const isShort = this.#raised.size > 0 || isVhostShort || this.#stores.isDiskFull || this.#stores.isIndexFull
+    const isAmple = Math.min(this.#spareBytes.memory, this.#spareBytes.disk) >= AMPLE_BYTES
+    const busyPeriods = isAmple ? AMPLE_PERIODS : 1
+    if (isShort || this.#periods % (isIdle ? IDLE_PERIODS : busyPeriods) === 0) void this.sample()
+    else this.#blockAll()
   }
 
   /** The watermark changes with the container's limit, with an operator's command and with the size of a node group. */
@@ -319,7 +327,8 @@ export class ResourceMonitor {
 
     const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
     const isRaised = (isScarce && !isContained) || isHeapFull || this.#isBacklogFull
-    this.#set('memory', isRaised, headroomBytes < watermarkBytes * NEAR_MEMORY_SHARE)
+    this.#spareBytes.memory = headroomBytes - watermarkBytes * NEAR_MEMORY_SHARE
+    this.#set('memory', isRaised, this.#spareBytes.memory < 0)
   }
 
   #inUseBytes(): number {
@@ -415,7 +424,8 @@ export class ResourceMonitor {
     const { isDiskFull } = this.#stores
     const headroomBytes = (free ?? Number.POSITIVE_INFINITY) - diskFreeLimitBytes(this.#limits)
     const nearBytes = Math.min((this.#vhosts?.diskMarginBytes ?? 0) + NEAR_DISK_BYTES, totalBytes * NEAR_DISK_SHARE_MAX)
-    this.#set('disk', isDiskFull || headroomBytes < 0, headroomBytes < nearBytes)
+    this.#spareBytes.disk = headroomBytes - nearBytes
+    this.#set('disk', isDiskFull || headroomBytes < 0, this.#spareBytes.disk < 0)
     if (this.#vhosts?.sampleDisk(headroomBytes) === true) this.#tellOthers()
 
     const isFull = isDiskFull || (free !== undefined && free < DISK_MARGIN_BYTES)
