@@ -6,9 +6,9 @@ const SIMULATED = 'test/sim/mirror.test.ts'
 const SCRIPTED = `${QUEUES}/mirror/message-references.test.ts`
 
 export const REFERENCE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('references', `${QUEUES}/directory/roles/mirror-registry.ts`, SIMULATED, {
+  ...faultsIn('references', `${QUEUES}/mirror/session-records.ts`, SIMULATED, {
     'acknowledges-beyond-a-missed-message': [
-      'this.#answer(replica, KIND_MIRROR_RESTART, undefined)\n      replica.sessionEnded()',
+      'this.#options.askForRestart(replica)\n      replica.sessionEnded()',
       '',
       'REFERENCE-3',
     ],
