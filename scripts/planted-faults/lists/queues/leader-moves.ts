@@ -15,9 +15,12 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'promotes-a-new-mirror-with-a-gap': ['isInSync && recovered === undefined', 'false', 'DEFERRED-4'],
     'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
+    'promotes-a-mirror-between-two-slices': ['this.#deferred.finish(uid)', '', 'DEFERRED-5'],
+    'follows-a-leader-between-two-slices': ['?.epoch) this.#deferred.finish(record.uid)', '?.epoch) {}', 'DEFERRED-5'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/deferred-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
-    'does-not-wait-for-the-metadata': [' && nowMs >= mayJoinUntilMs', '', 'DEFERRED-1'],
+    'does-not-wait-for-the-metadata': [' && nowMs >= session.mayJoinUntilMs', '', 'DEFERRED-1'],
+    'applies-a-long-session-early': ['lease.bytes >= Math.min(', 'records.size >= Math.min(16_384, ', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'refers-to-a-deferred-session': ['REFERENCED_BYTES_MAX && progress.isInSync', 'REFERENCED_BYTES_MAX', 'DEFERRED-3'],

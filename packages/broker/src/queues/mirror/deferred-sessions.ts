@@ -5,26 +5,37 @@
  *
  * DEFERRED-1 Such a replica reports its messages at once, but applies the session's records only when the missing messages
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
- * DEFERRED-2 The records are applied earlier if they reach a session's limit or their memory is refused, if the replica
- * can no longer be promoted, or if a consumer needs one of their messages. They are dropped if their session has ended.
+ * DEFERRED-2 The records are applied earlier if they reach a session's limit or half of the memory that is left for
+ * replicas, if the replica can no longer be promoted, or if a consumer needs one of their messages. They are dropped if
+ * their session has ended.
  * DEFERRED-3 A leader sends no reference to a publish until the mirror has caught up, because a missed publish
  * (REFERENCE-3) would end the records halfway. A mirror that confirms wait for gets no delivery's reference either, which
  * would have the records applied early.
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
+ * DEFERRED-5 The records are applied in slices, and later records wait behind them. Once that has begun, all are applied
+ * before the replica is promoted, follows another leader or starts another session, because a part would leave a gap.
  */
-import type { Clock, Epoch, LogIndex, NodeId, QueueUid } from '@warren/kernel'
-
+import {
+  type Clock,
+  copyUnits,
+  type Epoch,
+  Fifo,
+  type LogIndex,
+  type NodeId,
+  type QueueUid,
+  WORK,
+} from '@warren/kernel'
 import { hasCompleteCopy, type Metadata } from '@warren/model'
 import { type Account, BodyCopies, type Lease } from '@warren/resources'
+import type { Turn } from '../../turn.ts'
 import { KIND_MIRROR_SLICE_END, type MirrorOpen } from '../records/wire/mirror-codec.ts'
 import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
-/** A session is applied in one step. At either limit, that step takes some tens of milliseconds. */
-const SESSION_RECORDS_MAX = 16_384
-const SESSION_BYTES_MAX = 16 * 1024 * 1024
+/** Many times the window of a lane. A promotion may have to apply this much in one step, which takes about a second. */
+const SESSION_BYTES_MAX = 256 * 1024 * 1024
 /** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
 const JOIN_MS_MAX = 3000
 
@@ -38,15 +49,19 @@ interface SessionStart {
 }
 
 interface DeferredSession extends SessionStart {
-  readonly records: { readonly kind: number; readonly body: Buffer; readonly aheadMs: number }[]
+  readonly records: Fifo<{ readonly kind: number; readonly body: Buffer; readonly aheadMs: number }>
+  readonly account: Account
   readonly lease: Lease
   /** Until then, the replica may be in the sync set although this node's metadata does not show it. */
   readonly mayJoinUntilMs: number
+  /** The replica has opened the session, and the records are being applied. */
+  isStarted: boolean
 }
 
 interface DeferredSessionsOptions {
   readonly account: Account
   readonly clock: Clock
+  readonly turn: Pick<Turn, 'inSlices' | 'costOf'>
   /** Applies a record of the replica's current session. The range has no header. */
   readonly applyRecord: (replica: Replica, kind: number, buffer: Buffer, start: number, end: number) => void
 }
@@ -69,9 +84,10 @@ export class DeferredSessions {
   /** The queue must have no deferred session. `isComplete` is the current result of `hasCompleteCopy`. */
   begin(start: SessionStart, isComplete: boolean): void {
     const { uid, vhost } = start.replica
-    const lease = this.#options.account.ofVhost(vhost).lease('replica')
+    const account = this.#options.account.ofVhost(vhost)
+    const lease = account.lease('replica')
     const mayJoinUntilMs = isComplete ? 0 : this.#options.clock.nowMs() + JOIN_MS_MAX
-    this.#sessions.set(uid, { ...start, records: [], lease, mayJoinUntilMs })
+    this.#sessions.set(uid, { ...start, records: new Fifo(), account, lease, mayJoinUntilMs, isStarted: false })
   }
 
   /** Copies a record for which `has` is true. */
@@ -79,35 +95,35 @@ export class DeferredSessions {
     const session = this.#sessions.get(uid)
     if (session === undefined) return
 
-    const { records, lease } = session
+    const { records, account, lease } = session
+    const bytesBefore = lease.bytes
     records.push({ kind, body: this.#copies.of(body), aheadMs })
-    const refusal = lease.resize(lease.bytes + body.length + RECORD_BYTES)
-    const isFull = refusal !== undefined || records.length >= SESSION_RECORDS_MAX || lease.bytes >= SESSION_BYTES_MAX
-    if (kind === KIND_MIRROR_SLICE_END || isFull) this.#apply(uid)
+    lease.resizeAdmitted(bytesBefore + body.length + RECORD_BYTES) // The record is replicated.
+    if (session.isStarted) {
+      // The records that wait must not grow, or a fast publisher could keep the slices from ever ending.
+      while (lease.bytes > bytesBefore) this.#applyNext(session)
+      return
+    }
+
+    const isFull = lease.bytes >= Math.min(SESSION_BYTES_MAX, account.freeBytes('replica'))
+    if (kind === KIND_MIRROR_SLICE_END || isFull) this.#start(session)
   }
 
   /** Hot. A delivery refers to this message of the replica. */
   applyFor(uid: QueueUid, index: LogIndex): void {
-    if (this.#sessions.size > 0 && this.#sessions.get(uid)?.replica.holds(index) === false) this.#apply(uid)
+    const session = this.#sessions.size === 0 ? undefined : this.#sessions.get(uid)
+    if (session === undefined || session.replica.holds(index)) return
+    this.#start(session)
+    this.finish(uid)
   }
 
-  /** Starts the session, and applies its records so far. */
-  #apply(uid: QueueUid): void {
+  /** DEFERRED-5. Applies the remaining records at once, if their session has started. */
+  finish(uid: QueueUid): void {
     const session = this.#sessions.get(uid)
-    if (session === undefined) return
-    this.drop(uid)
-    const { replica, leader, epoch, opened, records } = session
-    if (replica.epoch !== epoch) return // The leader has been replaced (REPLICA-2).
-
-    replica.aheadMs = session.aheadMs
-    replica.open(leader, epoch, opened)
-    for (const { kind, body, aheadMs } of records) {
-      if (replica.leader === undefined) return // A record has ended the session (REFERENCE-3).
-      replica.aheadMs = aheadMs
-      this.#options.applyRecord(replica, kind, body, 0, body.length)
-    }
+    while (session?.isStarted === true && this.#sessions.get(uid) === session) this.#applyNext(session)
   }
 
+  /** Discards the records that have not been applied. */
   drop(uid: QueueUid): void {
     this.#sessions.get(uid)?.lease.release()
     this.#sessions.delete(uid)
@@ -115,16 +131,49 @@ export class DeferredSessions {
 
   /** The lane to the node has closed. */
   closed(node: NodeId): void {
-    for (const [uid, { leader }] of this.#sessions) if (leader === node) this.drop(uid)
+    for (const [uid, { leader, isStarted }] of this.#sessions) if (leader === node && !isStarted) this.drop(uid)
   }
 
   /** Called periodically. `node` is this node. */
   review(metadata: Metadata, node: NodeId): void {
     const nowMs = this.#options.clock.nowMs()
-    for (const [uid, { epoch, mayJoinUntilMs }] of this.#sessions) {
+    for (const [uid, session] of this.#sessions) {
+      if (session.isStarted) continue
       const record = metadata.queueByUid(uid)
-      if (record?.epoch !== epoch) this.drop(uid)
-      else if (!hasCompleteCopy(record, node) && nowMs >= mayJoinUntilMs) this.#apply(uid)
+      if (record?.epoch !== session.epoch) this.drop(uid)
+      else if (!hasCompleteCopy(record, node) && nowMs >= session.mayJoinUntilMs) this.#start(session)
     }
+  }
+
+  /** Opens the session, and applies the first slice of its records. */
+  #start(session: DeferredSession): void {
+    const { replica, leader, epoch, opened } = session
+    if (session.isStarted) return
+    if (replica.epoch !== epoch) {
+      this.drop(replica.uid) // The leader has been replaced (REPLICA-2).
+      return
+    }
+
+    session.isStarted = true
+    replica.aheadMs = session.aheadMs
+    replica.open(leader, epoch, opened)
+    this.#options.turn.inSlices(() => this.#applyNext(session))
+  }
+
+  /** Returns the cost of the record in a slice, or undefined if none was left. The last record ends the deferral. */
+  #applyNext(session: DeferredSession): number | undefined {
+    const { replica, records, lease } = session
+    if (this.#sessions.get(replica.uid) !== session) return undefined
+
+    // The replica has no leader if a record has ended the session (REFERENCE-3).
+    const record = replica.leader === undefined ? undefined : records.shift()
+    if (record === undefined || records.size === 0) this.drop(replica.uid)
+    if (record === undefined) return undefined
+
+    const { kind, body, aheadMs } = record
+    lease.shrink(body.length + RECORD_BYTES)
+    replica.aheadMs = aheadMs
+    this.#options.applyRecord(replica, kind, body, 0, body.length)
+    return this.#options.turn.costOf(WORK.replication + copyUnits(body.length))
   }
 }

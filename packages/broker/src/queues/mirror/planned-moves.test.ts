@@ -53,7 +53,7 @@ async function open({ publisherNode = a, queueArguments = [], beforeDeclaring = 
     return (await consumer.all()).map(({ body }) => String(body))
   }
   const hold = (from: NodeId, to: NodeId): void => cluster.network.port(from).hold(to)
-  return { cluster, uid, record, publish, transfer, answers, bodies, hold }
+  return { cluster, client, uid, record, publish, transfer, answers, bodies, hold }
 }
 
 test('two moves at once need no feature flag between nodes of this release (FORWARD-1)', async () => {
@@ -115,6 +115,47 @@ describe('a move to a mirror that is catching up (DEFERRED-1)', () => {
 
     expect(await queue.answers()).toEqual(['basic.ack 2'])
     expect(await queue.bodies()).toEqual(['one', 'two'])
+  })
+
+  /** `c` has deferred `count` messages, and lacks an earlier one. */
+  async function openWithDeferred(count: number) {
+    const queue = await open()
+    await restartSession(queue)
+    const texts = Array.from({ length: count }, (_, at) => String(at))
+    for (const text of texts) queue.client.publish(1, 'q', text, { properties: { deliveryMode: 2 } })
+    await queue.cluster.quiet()
+
+    async function expectOnlyDelayed(): Promise<void> {
+      const answers = await queue.answers()
+      expect(answers.filter((answer) => !answer.startsWith('basic.ack'))).toEqual([])
+      expect(answers.at(-1)).toBe(`basic.ack ${count + 1}`)
+      expect((await queue.bodies()).join()).toBe(['one', ...texts].join())
+    }
+    return { ...queue, expectOnlyDelayed }
+  }
+
+  test('behind more messages than one turn can apply', async () => {
+    const { transfer, expectOnlyDelayed } = await openWithDeferred(17_000)
+    await transfer(c)
+
+    await expectOnlyDelayed()
+  })
+
+  test.each([[[c]], [[b, c]]])('while the mirror applies its session, by moves to %j (DEFERRED-5)', async (targets) => {
+    const { cluster, uid, expectOnlyDelayed } = await openWithDeferred(50)
+    const { directory, turn } = cluster.node(c).broker
+    // Only the first record of the session is applied before the moves.
+    vi.spyOn(turn, 'inSlices').mockImplementationOnce((step) => void step(1))
+    cluster.network.port(c).release(a)
+    await cluster.quiet()
+    expect(directory.replicaSize(uid)).toBeLessThan(2)
+    cluster.network.port(b).hold(c)
+    for (const to of targets) {
+      cluster.shared.commit({ kind: 'transferLeader', uid, to })
+      await cluster.quiet()
+    }
+
+    await expectOnlyDelayed()
   })
 
   /** `c` is in the sync set again, but has applied only its removal. Its session is deferred, and contains `two`. */

@@ -130,6 +130,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#deferred = new DeferredSessions({
       account: options.account,
       clock: options.clock,
+      turn: options.turn,
       applyRecord: (...record) => this.#records.apply(...record),
     })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
@@ -232,6 +233,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Finds, wakes or creates this node's replica of a queue that another node leads. */
   hold(record: QueueRecord): Replica {
+    this.#deferred.finish(record.uid)
     let replica = this.replicas.awake(record.uid)
     if (replica === undefined) {
       const recovered = this.#options.claimRecovered(record.uid)
@@ -244,8 +246,15 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return replica
   }
 
+  /** As `ReplicaTable.follow`. */
+  follow(record: QueueRecord): void {
+    if (record.epoch !== this.replicas.findOpen(record.uid)?.epoch) this.#deferred.finish(record.uid)
+    this.replicas.follow(record)
+  }
+
   /** Removes a replica from the registry without discarding it, as a promotion requires. A dormant replica wakes. */
   release(uid: QueueUid): Replica | undefined {
+    this.#deferred.finish(uid)
     const replica = this.replicas.awake(uid)
     this.forget(uid)
     return replica
@@ -295,6 +304,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Discards the replica and its messages. */
   drop(uid: QueueUid): void {
+    this.#deferred.drop(uid)
     this.release(uid)?.discard(this.#options.metadata.current.queueByUid(uid) === undefined)
   }
 

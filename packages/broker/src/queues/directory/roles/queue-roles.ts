@@ -144,7 +144,7 @@ export class QueueRoles {
         // An earlier record that names this node may have the epoch of the previous incarnation (SLICED-4).
         this.#sweeps.catchUp(event.queue.uid, event.before.leader === nodeId ? event.queue : event.before)
         // Without this step the replica would not trust its delivery watermark, and mark every message as redelivered.
-        if (joinsAsLeader(event, nodeId)) mirrors.replicas.follow({ ...event.before, syncSet: [nodeId] })
+        if (joinsAsLeader(event, nodeId)) mirrors.follow({ ...event.before, syncSet: [nodeId] })
         if (event.queue.leader === nodeId && isOutOfSyncFailover(event, metadata.current))
           this.#outOfSyncLog.add({ vhost: event.queue.vhost, queue: event.queue.name })
         this.#changed(event.queue, event.before)
@@ -376,7 +376,7 @@ export class QueueRoles {
       if (keepsReplica(record, nodeId)) this.#stepDown(local, record)
       else this.#closeLocal(local, 'leaderDown')
     } else if (!isLedHere) {
-      if (record.mirrors.includes(nodeId) || isStandbyOf(record, nodeId)) mirrors.replicas.follow(record)
+      if (record.mirrors.includes(nodeId) || isStandbyOf(record, nodeId)) mirrors.follow(record)
       else mirrors.leave(record)
     } else {
       remote.promoted(record.uid)
