@@ -20,7 +20,7 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/deferred-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'does-not-wait-for-the-metadata': [' && nowMs >= session.mayJoinUntilMs', '', 'DEFERRED-1'],
-    'applies-a-long-session-early': ['lease.bytes >= Math.min(', 'records.size >= Math.min(16_384, ', 'DEFERRED-1'],
+    'applies-a-long-session-early': ['RECORDS_MAX = 500_000', 'RECORDS_MAX = 16_384', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/replication-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'refers-to-a-deferred-session': ['REFERENCED_BYTES_MAX && progress.isInSync', 'REFERENCED_BYTES_MAX', 'DEFERRED-3'],

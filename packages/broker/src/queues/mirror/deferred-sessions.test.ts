@@ -22,26 +22,33 @@ function deferring(freeBytes = Number.POSITIVE_INFINITY) {
     account: { ofVhost: () => account },
     clock,
     turn: new Turn(clock),
-    applyRecord: (_replica, _kind, body) => applied.push(body.readUInt32BE()),
+    applyRecord: (_replica, kind, body) => applied.push(kind === KIND_MIRROR_SLICE_END ? 'end' : body.readUInt32BE()),
   })
-  const replica = { uid: UID, vhost: '/', epoch: EPOCH, leader: LEADER, open() {} }
+  const replica = {
+    uid: UID,
+    vhost: '/',
+    epoch: EPOCH,
+    leader: LEADER,
+    open() {},
+    holds: (index) => applied.includes(index),
+  }
   sessions.begin({ replica, leader: LEADER, epoch: EPOCH, opened: {}, aheadMs: 0 }, true)
 
   const added = []
-  const add = (count: number, body = Buffer.alloc(4), kind = KIND_MIRROR_MESSAGE): void => {
+  const add = (count: number, body = Buffer.alloc(4)): void => {
     for (let left = count; left > 0; left -= 1) {
       // Equal large bodies share one copy, which keeps the test small.
       if (body.length < MIB) body.writeUInt32BE(added.length)
       added.push(body.readUInt32BE())
-      sessions.add(UID, kind, body, 0)
+      sessions.add(UID, KIND_MIRROR_MESSAGE, body, 0)
     }
   }
-  const end = () => add(1, undefined, KIND_MIRROR_SLICE_END)
+  const end = () => sessions.add(UID, KIND_MIRROR_SLICE_END, Buffer.of(1), 0)
   return { clock, memory, sessions, added, applied, add, end }
 }
 
 test.each([
-  ["a session's limit", Number.POSITIVE_INFINITY, 256],
+  ["a session's limit", Number.POSITIVE_INFINITY, 64],
   ['half of the free memory', 20 * MIB, 10],
 ])('the records are applied once they reach %s (DEFERRED-2)', (_, freeBytes, countMax) => {
   const { clock, applied, add } = deferring(freeBytes)
@@ -66,7 +73,7 @@ test('a long session is applied over several turns, and later records keep their
   add(2000)
   expect(memory.totalBytes, 'the waiting records do not grow').toBe(bytes)
   runAll(clock)
-  expect(applied).toEqual(added)
+  expect(applied, 'the end of the synchronisation comes last').toEqual([...added, 'end'])
   expect(sessions.has(UID, LEADER, EPOCH)).toBe(false)
   expect(memory.totalBytes).toBe(0)
 })
@@ -81,5 +88,25 @@ test('a closed lane discards a session only if it has not started (DEFERRED-5)',
   }
 
   expect(waiting.applied).toEqual([])
-  expect(started.applied).toEqual(started.added)
+  expect(started.applied).toEqual([...started.added, 'end'])
+})
+
+test('a delivery applies the records only up to its message (DEFERRED-2)', () => {
+  const { sessions, applied, add } = deferring()
+  add(2000)
+  sessions.applyFor(UID, 1500)
+
+  expect(applied.at(-1)).toBe(1500)
+})
+
+test('no record is applied after the stop', () => {
+  const { clock, memory, sessions, applied, add, end } = deferring()
+  add(2000)
+  end()
+  const count = applied.length
+  sessions.stop()
+  runAll(clock)
+
+  expect(applied).toHaveLength(count)
+  expect(memory.totalBytes).toBe(0)
 })

@@ -7,14 +7,15 @@
  * have arrived. Until then it is as if the session had not reached it, and no confirm counts it (PROGRESS-2).
  * DEFERRED-2 The records are applied earlier if they reach a session's limit or half of the memory that is left for
  * replicas, if the replica can no longer be promoted, or if a consumer needs one of their messages. They are dropped if
- * their session has ended.
+ * their session ends before that.
  * DEFERRED-3 A leader sends no reference to a publish until the mirror has caught up, because a missed publish
  * (REFERENCE-3) would end the records halfway. A mirror that confirms wait for gets no delivery's reference either, which
  * would have the records applied early.
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
- * DEFERRED-5 The records are applied in slices, and later records wait behind them. Once that has begun, all are applied
- * before the replica is promoted, follows another leader or starts another session, because a part would leave a gap.
+ * DEFERRED-5 The records are applied in slices, and later records wait behind them. The end of the synchronisation comes
+ * last, so DEFERRED-3 holds until no record waits. The rest is applied at once before the replica is promoted, follows
+ * another leader or starts another session, because a part of the records would leave a gap.
  */
 import {
   type Clock,
@@ -34,8 +35,9 @@ import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
-/** Many times the window of a lane. A promotion may have to apply this much in one step, which takes about a second. */
-const SESSION_BYTES_MAX = 256 * 1024 * 1024
+/** A session may hold several times as much as a lane has in transit, but no more than the log may have unsynced. */
+const SESSION_BYTES_MAX = 64 * 1024 * 1024
+const SESSION_RECORDS_MAX = 500_000
 /** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
 const JOIN_MS_MAX = 3000
 
@@ -48,12 +50,16 @@ interface SessionStart {
   readonly aheadMs: number
 }
 
+type DeferredRecord = { readonly kind: number; readonly body: Buffer; readonly aheadMs: number }
+
 interface DeferredSession extends SessionStart {
-  readonly records: Fifo<{ readonly kind: number; readonly body: Buffer; readonly aheadMs: number }>
+  readonly records: Fifo<DeferredRecord>
   readonly account: Account
   readonly lease: Lease
   /** Until then, the replica may be in the sync set although this node's metadata does not show it. */
   readonly mayJoinUntilMs: number
+  /** The size of the records, without their heap memory. */
+  bytes: number
   /** The replica has opened the session, and the records are being applied. */
   isStarted: boolean
 }
@@ -87,7 +93,15 @@ export class DeferredSessions {
     const account = this.#options.account.ofVhost(vhost)
     const lease = account.lease('replica')
     const mayJoinUntilMs = isComplete ? 0 : this.#options.clock.nowMs() + JOIN_MS_MAX
-    this.#sessions.set(uid, { ...start, records: new Fifo(), account, lease, mayJoinUntilMs, isStarted: false })
+    this.#sessions.set(uid, {
+      ...start,
+      records: new Fifo(),
+      account,
+      lease,
+      mayJoinUntilMs,
+      bytes: 0,
+      isStarted: false,
+    })
   }
 
   /** Copies a record for which `has` is true. */
@@ -96,17 +110,17 @@ export class DeferredSessions {
     if (session === undefined) return
 
     const { records, account, lease } = session
-    const bytesBefore = lease.bytes
     records.push({ kind, body: this.#copies.of(body), aheadMs })
-    lease.resizeAdmitted(bytesBefore + body.length + RECORD_BYTES) // The record is replicated.
+    this.#resize(session, body.length)
     if (session.isStarted) {
-      // The records that wait must not grow, or a fast publisher could keep the slices from ever ending.
-      while (lease.bytes > bytesBefore) this.#applyNext(session)
+      // Each new record displaces an old one, or a fast publisher could keep the slices from ever ending.
+      do this.#applyNext(session)
+      while (session.bytes > SESSION_BYTES_MAX && this.#isCurrent(session))
       return
     }
 
-    const isFull = lease.bytes >= Math.min(SESSION_BYTES_MAX, account.freeBytes('replica'))
-    if (kind === KIND_MIRROR_SLICE_END || isFull) this.#start(session)
+    const isAtLimit = session.bytes >= SESSION_BYTES_MAX || records.size >= SESSION_RECORDS_MAX
+    if (kind === KIND_MIRROR_SLICE_END || isAtLimit || lease.bytes >= account.freeBytes('replica')) this.#start(session)
   }
 
   /** Hot. A delivery refers to this message of the replica. */
@@ -114,19 +128,24 @@ export class DeferredSessions {
     const session = this.#sessions.size === 0 ? undefined : this.#sessions.get(uid)
     if (session === undefined || session.replica.holds(index)) return
     this.#start(session)
-    this.finish(uid)
+    while (this.#isCurrent(session) && !session.replica.holds(index)) this.#applyNext(session)
   }
 
   /** DEFERRED-5. Applies the remaining records at once, if their session has started. */
   finish(uid: QueueUid): void {
     const session = this.#sessions.get(uid)
-    while (session?.isStarted === true && this.#sessions.get(uid) === session) this.#applyNext(session)
+    while (session?.isStarted === true && this.#isCurrent(session)) this.#applyNext(session)
   }
 
   /** Discards the records that have not been applied. */
   drop(uid: QueueUid): void {
     this.#sessions.get(uid)?.lease.release()
     this.#sessions.delete(uid)
+  }
+
+  /** The application stops. A replica that was applying its records is left like any other that was catching up. */
+  stop(): void {
+    for (const uid of this.#sessions.keys()) this.drop(uid)
   }
 
   /** The lane to the node has closed. */
@@ -162,18 +181,36 @@ export class DeferredSessions {
 
   /** Returns the cost of the record in a slice, or undefined if none was left. The last record ends the deferral. */
   #applyNext(session: DeferredSession): number | undefined {
-    const { replica, records, lease } = session
-    if (this.#sessions.get(replica.uid) !== session) return undefined
+    const { replica, records } = session
+    if (!this.#isCurrent(session)) return undefined
 
-    // The replica has no leader if a record has ended the session (REFERENCE-3).
-    const record = replica.leader === undefined ? undefined : records.shift()
+    // A missed reference (REFERENCE-3) or the replica's removal may have ended the session.
+    const record = replica.leader === undefined ? undefined : takeNext(records)
     if (record === undefined || records.size === 0) this.drop(replica.uid)
     if (record === undefined) return undefined
 
     const { kind, body, aheadMs } = record
-    lease.shrink(body.length + RECORD_BYTES)
+    this.#resize(session, -body.length)
     replica.aheadMs = aheadMs
     this.#options.applyRecord(replica, kind, body, 0, body.length)
     return this.#options.turn.costOf(WORK.replication + copyUnits(body.length))
   }
+
+  #isCurrent(session: DeferredSession): boolean {
+    return this.#sessions.get(session.replica.uid) === session
+  }
+
+  #resize(session: DeferredSession, addedBytes: number): void {
+    session.bytes += addedBytes
+    session.lease.resizeAdmitted(session.bytes + session.records.size * RECORD_BYTES) // The records are replicated.
+  }
+}
+
+/** DEFERRED-5. Takes the oldest record, but moves the end of the last slice of missing messages behind all others. */
+function takeNext(records: Fifo<DeferredRecord>): DeferredRecord | undefined {
+  const record = records.shift()
+  const endsSynchronisation = record?.kind === KIND_MIRROR_SLICE_END && record.body[0] === 1
+  if (!endsSynchronisation || records.size === 0) return record
+  records.push(record)
+  return records.shift()
 }

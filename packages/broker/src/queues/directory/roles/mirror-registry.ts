@@ -167,6 +167,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** The application stops. */
   stop(): void {
+    this.#deferred.stop()
     this.#leaders.stop()
     this.slowPeers.lateness.stop()
     this.#sessionLog.flush()
@@ -246,7 +247,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     return replica
   }
 
-  /** As `ReplicaTable.follow`. */
+  /** As `ReplicaTable.follow`, but first finishes a session that a new leader would cut short (DEFERRED-5). */
   follow(record: QueueRecord): void {
     if (record.epoch !== this.replicas.findOpen(record.uid)?.epoch) this.#deferred.finish(record.uid)
     this.replicas.follow(record)

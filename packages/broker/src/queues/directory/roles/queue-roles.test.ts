@@ -84,8 +84,8 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       replicas: {
         findOpen: (uid: number) => replicas.get(uid),
         findDormant() {},
-        follow: ({ uid, syncSet }: QueueRecord) => replicas.has(uid) && calls.push(`follow ${uid} ${syncSet}`),
       },
+      follow: ({ uid, syncSet }: QueueRecord) => replicas.has(uid) && calls.push(`follow ${uid} ${syncSet}`),
       uids: () => replicas.keys(),
       release: (uid: number) => replicas.get(uid),
       hold: (record: QueueRecord) => record,
