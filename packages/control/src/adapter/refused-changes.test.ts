@@ -22,6 +22,7 @@ test('every described change belongs to a command', () => {
 })
 
 test.each([
+  ['delete_queue', ['{tenant}.orders'], { action: 'delete', name: '{tenant}.orders' }],
   ['delete_queue', ['absent'], { action: 'delete', kind: 'queue', vhost: '/', name: 'absent', error: 'notFound' }],
   ['set_policy', ['p', '.*', '{'], { action: 'set', kind: 'policy', vhost: '/', name: 'p' }],
   ['clear_parameter', ['shovel', 's'], { kind: 'parameter', name: 's', detail: 'shovel', error: 'notFound' }],

@@ -93,7 +93,8 @@ export function recordRefusedChange({ app, request }: Pick<AppContext, 'app' | '
   if (change === undefined || request.options['dry-run'] === true || isRefusalRecorded()) return
 
   // A value in JSON, which may contain a secret, takes the place of a name if the operator swaps two arguments.
-  const names = request.arguments.slice(0, 2).map((word) => (/^\s*[{["]/.test(word) ? '' : word))
+  const isValue = (word: string): boolean => change.kind === 'parameter' && /^\s*[{["]/.test(word)
+  const names = request.arguments.slice(0, 2).map((word) => (isValue(word) ? '' : word))
   const [component, name = ''] = change.hasComponent ? names : [undefined, names[0]]
   const vhost = (change.isGlobal ? '' : vhostOption(request)) as VhostName // Looked up.
   // Each vhost has a share of the history (CHANGES-3), so a mistyped name would shrink all shares.
