@@ -443,3 +443,11 @@ test.each([
   expect(sample).toHaveBeenCalledTimes(samples)
   expect(others.alarms, 'the alarms of other nodes apply in each period').toHaveBeenCalledTimes(8)
 })
+
+test('a heap limit far below the watermark does not pause automatic copies for good', async () => {
+  const monitor = new ResourceMonitor({ limits: AMPLE, broker: DEAF, stores: NO_MESSAGES, heapBytesMax: 4096 * MIB })
+  await monitor.sample()
+  monitor.stop()
+
+  expect(monitor.nearAlarms).toEqual([])
+})

@@ -31,7 +31,7 @@ const IDLE_MS_MAX = 5
 const IDLE_PERIODS = 8
 /** A busy node samples once in this many periods while it has `AMPLE_BYTES` of both memory and disk space. */
 const AMPLE_PERIODS = 4
-/** The distance from the point where an alarm is near. No node takes this much in `AMPLE_PERIODS`. */
+/** A resource is ample if this much is left before its alarm is near. No node takes this much in `AMPLE_PERIODS`. */
 const AMPLE_BYTES = 4 * 1024 ** 3
 /**
  * A garbage collection pauses the node for some tenths of a second, so it has a minimum interval and a minimum gain.
@@ -327,7 +327,7 @@ export class ResourceMonitor {
 
     const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
     const isRaised = (isScarce && !isContained) || isHeapFull || this.#isBacklogFull
-    this.#spareBytes.memory = headroomBytes - watermarkBytes * NEAR_MEMORY_SHARE
+    this.#spareBytes.memory = headroomBytes - Math.min(watermarkBytes, this.#heapBytesMax) * NEAR_MEMORY_SHARE
     this.#set('memory', isRaised, this.#spareBytes.memory < 0)
   }
 
