@@ -1,6 +1,7 @@
 // Warren compared with itself: other versions, or a queue with arguments beside a plain queue.
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { buildBundle, type LocalNodeOptions, startCluster } from '@warren/testkit/nodes'
 import { hasReleasedCommit, RELEASES, releaseBundle } from '@warren/testkit/stored-data'
@@ -18,6 +19,9 @@ export const ARGUMENTS = {
 /** The lines of a benchmark's usage text that explain `versionsOf`. */
 export const AGAINST_USAGE = `  --against LIST    other versions of Warren: releases (${RELEASES.map(({ version }) => version).join(', ')}),
                     folders of checkouts or bundles, or self, which shows the error of the measurement`
+
+/** The heap limit that a node gives itself for the default watermark. The nodes of tests have a lower one. */
+const HEAP_MIB = Math.max(4096, Math.ceil((0.6 * totalmem()) / 2 ** 20))
 
 export interface Version extends Pick<LocalNodeOptions, 'programs'> {
   readonly name: string
@@ -58,7 +62,7 @@ export async function startVersion(
   nodes: 1 | 3,
   launcher: readonly string[] = [],
 ): Promise<System> {
-  return warrenOf(name, await startCluster(nodes, { joined: true, programs, launcher }), nodes)
+  return warrenOf(name, await startCluster(nodes, { joined: true, programs, launcher, heapMib: HEAP_MIB }), nodes)
 }
 
 /** Returns one node twice: with the arguments, and without. */
