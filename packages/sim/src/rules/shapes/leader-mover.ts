@@ -33,7 +33,7 @@ export class LeaderMover {
 
   /** Ends the moves and the drains, and waits until all of `nodes` serve. */
   async finish(nodes: readonly SimNode[]): Promise<void> {
-    const { cluster } = this.#vhost
+    const { cluster, name } = this.#vhost
     this.#isMoving = false
     for (const node of nodes) node.setLag(0)
     await cluster.pass(DELAY_MS_MAX)
@@ -43,6 +43,9 @@ export class LeaderMover {
       () => cluster.metadata.isIdle && cluster.areServing(nodes),
     )
     await cluster.commit(nodes.map((node) => setDraining(node, false)))
+    // A queue moves only once its new replica is in sync, and would then repeat the deliveries of the probe's consumers.
+    const isMoving = (): boolean => [...cluster.newestMetadata.queues(name)].some(({ move }) => move !== undefined)
+    await cluster.poll('the requested moves are complete', RECOVERY_MS_MAX, () => !isMoving())
   }
 
   #move(): void {
