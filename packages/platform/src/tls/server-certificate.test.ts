@@ -91,6 +91,13 @@ test('the chain is put in order, also when parts of it are in the file of the au
   expect(problemsOf(read('server'), read('server-key'))).toEqual(['CN=server, 1 shown'])
 })
 
+test('a root CA is given to OpenSSL only where OpenSSL would send it anyway', () => {
+  const [cert, key] = [read('other'), read('other-key')]
+  expect(problemsOf(cert, key), 'signed by the root in cacertfile').toEqual(['CN=other, 2 shown'])
+  expect(problemsOf(cert + read('ca'), key, { ca: read('between') }), 'in certfile').toEqual(['CN=other, 1 shown'])
+  expect(problemsOf(read('ca'), read('ca-key')), 'self-signed').toEqual([expect.stringMatching(/, 1 shown$/)])
+})
+
 test('what does not belong together is named', () => {
   expect(problemsOf(read('server'), read('other-key'))).toEqual([
     'k.pem: the private key does not match any certificate in c.pem',
@@ -119,7 +126,7 @@ test('a file in DER or PKCS#12 format, or with indented PEM, is named as such', 
 
 test('a certificate may have an empty subject', () => {
   authority.issue('nameless', { subject: '/' })
-  expect(problemsOf(read('nameless'), read('nameless-key'))).toEqual([', 1 shown'])
+  expect(problemsOf(read('nameless'), read('nameless-key'))).toEqual([', 2 shown'])
 })
 
 test('an empty CA file is accepted unless clients are verified', () => {

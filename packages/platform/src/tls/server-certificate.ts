@@ -52,19 +52,22 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       `${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`,
     ])
   }
-  const { sent, expiry } = chainOf(own, given.value, authorities.value)
+  const { sent, root, expiry } = chainOf(own, given.value, authorities.value)
   if (Number.isNaN(expiry.expiresAtMs))
     return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
   const secureOptions =
     (config.refusesRenegotiation === true ? constants.SSL_OP_NO_RENEGOTIATION : 0) |
     (config.refusesResumption === true ? constants.SSL_OP_NO_TICKET : 0)
   const trustsSystem = config.caCertFile === undefined && config.asksCertificate
+  // For a certificate without a chain, OpenSSL finds, verifies and sends its CA in each handshake, unless it is given.
+  const isChainedByOpenssl = sent.length === 1 && root !== undefined && authorities.value.includes(root)
+  const chain = isChainedByOpenssl && !root.raw.equals(own.raw) ? [own, root] : sent
   return ok({
     subject: nameLine(own.subject),
     ...expiry,
     authorities: authorities.value,
     options: {
-      cert: sent.join(''),
+      cert: chain.join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
       ...(config.caCertFile === undefined ? {} : { ca: authorities.value.map(String) }),
       ...(trustsSystem ? { ca: [...systemAuthorities()] } : {}),
