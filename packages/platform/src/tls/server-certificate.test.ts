@@ -95,6 +95,7 @@ test('a root CA is given to OpenSSL only where OpenSSL would send it anyway', ()
   const [cert, key] = [read('other'), read('other-key')]
   expect(problemsOf(cert, key), 'signed by the root in cacertfile').toEqual(['CN=other, 2 shown'])
   expect(problemsOf(cert + read('ca'), key, { ca: read('between') }), 'in certfile').toEqual(['CN=other, 1 shown'])
+  expect(problemsOf(cert, key, { ca: read('ca') + read('between') }), 'several CAs').toEqual(['CN=other, 1 shown'])
   expect(problemsOf(read('ca'), read('ca-key')), 'self-signed').toEqual([expect.stringMatching(/, 1 shown$/)])
 })
 
@@ -146,4 +147,14 @@ test.each([
   const files = { certFile: authority.file(name), keyFile: authority.file(`${name}-key`), caCertFile: undefined }
   const { error } = readServerCertificate({ ...config(undefined), ...files, maxVersion, ciphers: [suite] })
   expect(error).toEqual(isUsable ? undefined : [expect.stringContaining('no suite in ciphers works')])
+})
+
+test('a default certificate gets no root CA that the certificates of server names would inherit', () => {
+  problemsOf(read('other'), read('other-key'))
+  const certificate = readServerCertificate({
+    ...config(undefined),
+    hosts: new Map([['a.example', config(undefined)]]),
+  })
+
+  expect(certificate.value.options.cert.match(/BEGIN/g)).toHaveLength(1)
 })

@@ -52,22 +52,19 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       `${config.certFile}: no suite in ciphers works with TLS 1.2 and this ${key.value.asymmetricKeyType?.toUpperCase()} key. ${advice}`,
     ])
   }
-  const { sent, root, expiry } = chainOf(own, given.value, authorities.value)
+  const { sent, expiry } = chainOf(own, given.value, authorities.value)
   if (Number.isNaN(expiry.expiresAtMs))
     return fail([`${config.certFile}: the expiry date of the certificate is invalid`])
   const secureOptions =
     (config.refusesRenegotiation === true ? constants.SSL_OP_NO_RENEGOTIATION : 0) |
     (config.refusesResumption === true ? constants.SSL_OP_NO_TICKET : 0)
   const trustsSystem = config.caCertFile === undefined && config.asksCertificate
-  // For a certificate without a chain, OpenSSL finds, verifies and sends its CA in each handshake, unless it is given.
-  const isChainedByOpenssl = sent.length === 1 && root !== undefined && authorities.value.includes(root)
-  const chain = isChainedByOpenssl && !root.raw.equals(own.raw) ? [own, root] : sent
   return ok({
     subject: nameLine(own.subject),
     ...expiry,
     authorities: authorities.value,
     options: {
-      cert: chain.join(''),
+      cert: withSoleRoot(sent, authorities.value, config).join(''),
       key: key.value.export({ type: 'pkcs8', format: 'pem' }).toString(),
       ...(config.caCertFile === undefined ? {} : { ca: authorities.value.map(String) }),
       ...(trustsSystem ? { ca: [...systemAuthorities()] } : {}),
@@ -80,6 +77,21 @@ function readFiles(config: TlsConfig): Result<ServerCertificate, readonly string
       ...(config.ciphers === undefined ? {} : { ciphers: config.ciphers.join(':') }),
     },
   })
+}
+
+/**
+ * For a certificate without a chain, OpenSSL looks up, verifies and sends its CA in each handshake. That work is saved
+ * if there is no choice among CAs, and no server name whose certificate would inherit this chain from Node.js.
+ */
+function withSoleRoot(
+  sent: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+  { hosts }: TlsConfig,
+): readonly X509Certificate[] {
+  const [[own], [root]] = [sent, authorities]
+  const isUnambiguous = sent.length === 1 && authorities.length === 1 && (hosts?.size ?? 0) === 0
+  if (!isUnambiguous || own === undefined || root === undefined || own.raw.equals(root.raw)) return sent
+  return own.checkIssued(root) && own.verify(root.publicKey) ? [own, root] : sent
 }
 
 /** An empty file is accepted if no client is verified: cert-manager writes one for a certificate of a public CA. */

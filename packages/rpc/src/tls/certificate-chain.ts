@@ -12,7 +12,6 @@ export interface ChainExpiry {
 interface Chain {
   /** From the own certificate up to, but not including, the root CA. */
   readonly sent: readonly X509Certificate[]
-  readonly root: X509Certificate | undefined
   /** Includes the root CA, if a file has it. */
   readonly expiry: ChainExpiry
 }
@@ -38,7 +37,7 @@ export function chainOf(
     last = issuer
   }
   const root = issuerOf(last, latestFirst(known.filter(isSelfIssued)))
-  return { sent, root, expiry: firstExpiry(expiryOf(own), ...[...sent, ...(root ? [root] : [])].map(expiryOf)) }
+  return { sent, expiry: firstExpiry(expiryOf(own), ...[...sent, ...(root ? [root] : [])].map(expiryOf)) }
 }
 
 export function expiryOf({ validTo, subject }: X509Certificate): ChainExpiry {
