@@ -110,3 +110,12 @@ test('no record is applied after the stop', () => {
   expect(applied).toHaveLength(count)
   expect(memory.totalBytes).toBe(0)
 })
+
+test('large records that arrive between the slices keep the session within half of the free memory', () => {
+  const { memory, add, end } = deferring(20 * MIB)
+  add(20_000)
+  end()
+  add(30, Buffer.alloc(MIB))
+
+  expect(memory.totalBytes).toBeLessThan(10 * MIB)
+})

@@ -13,9 +13,9 @@
  * would have the records applied early.
  * DEFERRED-4 The mirrors of a new queue are in sync from its declaration, so one can be promoted before or during its first
  * session. Such a replica has no gap: it has followed the first leader, and has not received any message yet.
- * DEFERRED-5 The records are applied in slices, and later records wait behind them. The end of the synchronisation comes
- * last, so DEFERRED-3 holds until no record waits. The rest is applied at once before the replica is promoted, follows
- * another leader or starts another session, because a part of the records would leave a gap.
+ * DEFERRED-5 The records are applied in slices, and later records wait behind them. The end of the synchronisation
+ * comes last, so DEFERRED-3 holds until no record waits. The rest is applied at once before the replica is promoted,
+ * follows another leader or starts another session, because a part of the records would leave a gap.
  */
 import {
   type Clock,
@@ -35,8 +35,9 @@ import type { Replica } from './replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320
-/** A session may hold several times as much as a lane has in transit, but no more than the log may have unsynced. */
+/** A session may hold several times as much as a lane has in transit. More would flood the node's log. */
 const SESSION_BYTES_MAX = 64 * 1024 * 1024
+/** This limit bounds the heap memory of small records, and the time to apply them all at once. */
 const SESSION_RECORDS_MAX = 500_000
 /** How long a replica waits for the command that adds it to the sync set. A leader waits no longer for its answers. */
 const JOIN_MS_MAX = 3000
@@ -58,7 +59,7 @@ interface DeferredSession extends SessionStart {
   readonly lease: Lease
   /** Until then, the replica may be in the sync set although this node's metadata does not show it. */
   readonly mayJoinUntilMs: number
-  /** The size of the records, without their heap memory. */
+  /** The size of the records, without `RECORD_BYTES`. */
   bytes: number
   /** The replica has opened the session, and the records are being applied. */
   isStarted: boolean
@@ -109,18 +110,13 @@ export class DeferredSessions {
     const session = this.#sessions.get(uid)
     if (session === undefined) return
 
-    const { records, account, lease } = session
-    records.push({ kind, body: this.#copies.of(body), aheadMs })
+    session.records.push({ kind, body: this.#copies.of(body), aheadMs })
     this.#resize(session, body.length)
     if (session.isStarted) {
       // Each new record displaces an old one, or a fast publisher could keep the slices from ever ending.
       do this.#applyNext(session)
-      while (session.bytes > SESSION_BYTES_MAX && this.#isCurrent(session))
-      return
-    }
-
-    const isAtLimit = session.bytes >= SESSION_BYTES_MAX || records.size >= SESSION_RECORDS_MAX
-    if (kind === KIND_MIRROR_SLICE_END || isAtLimit || lease.bytes >= account.freeBytes('replica')) this.#start(session)
+      while (isFull(session) && this.#isCurrent(session))
+    } else if (kind === KIND_MIRROR_SLICE_END || isFull(session)) this.#start(session)
   }
 
   /** Hot. A delivery refers to this message of the replica. */
@@ -143,7 +139,7 @@ export class DeferredSessions {
     this.#sessions.delete(uid)
   }
 
-  /** The application stops. A replica that was applying its records is left like any other that was catching up. */
+  /** The application stops. A replica that was applying its records stays incomplete, as in any catch-up. */
   stop(): void {
     for (const uid of this.#sessions.keys()) this.drop(uid)
   }
@@ -204,6 +200,13 @@ export class DeferredSessions {
     session.bytes += addedBytes
     session.lease.resizeAdmitted(session.bytes + session.records.size * RECORD_BYTES) // The records are replicated.
   }
+}
+
+/** DEFERRED-2. */
+function isFull({ bytes, records, lease, account }: DeferredSession): boolean {
+  return (
+    bytes >= SESSION_BYTES_MAX || records.size >= SESSION_RECORDS_MAX || lease.bytes >= account.freeBytes('replica')
+  )
 }
 
 /** DEFERRED-5. Takes the oldest record, but moves the end of the last slice of missing messages behind all others. */
