@@ -310,7 +310,8 @@ export class ResourceMonitor {
 
     const backlogLeftBytes = this.#checkBacklog(watermarkBytes)
     const inUseBytes = this.#inUseBytes()
-    const leftBytes = Math.min(watermarkBytes - inUseBytes, heapAlarmBytes - oldHeapBytes(), backlogLeftBytes)
+    const leftBesideHeapBytes = Math.min(watermarkBytes - inUseBytes, backlogLeftBytes)
+    const leftBytes = Math.min(leftBesideHeapBytes, heapAlarmBytes - oldHeapBytes())
     // Fragmentation can make memory scarce although less than the watermark is in use.
     const headroomBytes = isScarce ? Math.min(0, leftBytes) : leftBytes
     if (this.#vhosts?.sampleMemory(headroomBytes, watermarkBytes) === true) this.#tellOthers()
@@ -327,7 +328,10 @@ export class ResourceMonitor {
 
     const isContained = isCausedByVhost && !needsLastResort(inUseBytes, watermarkBytes, this.#limits)
     const isRaised = (isScarce && !isContained) || isHeapFull || this.#isBacklogFull
-    this.#spareBytes.memory = headroomBytes - Math.min(watermarkBytes, this.#heapBytesMax) * NEAR_MEMORY_SHARE
+    // An operator may have limited the heap to less than the watermark's margin.
+    const heapMarginBytes = Math.min(watermarkBytes, this.#heapBytesMax) * NEAR_MEMORY_SHARE
+    const marginBytes = watermarkBytes * NEAR_MEMORY_SHARE
+    this.#spareBytes.memory = Math.min(leftBesideHeapBytes - marginBytes, headroomBytes - heapMarginBytes)
     this.#set('memory', isRaised, this.#spareBytes.memory < 0)
   }
 
