@@ -93,7 +93,7 @@ export function recordRefusedChange({ app, request }: Pick<AppContext, 'app' | '
   if (change === undefined || request.options['dry-run'] === true || isRefusalRecorded()) return
 
   // A value in JSON, which may contain a secret, takes the place of a name if the operator swaps two arguments.
-  const isValue = (word: string): boolean => change.kind === 'parameter' && /^\s*[{["]/.test(word)
+  const isValue = (word: string): boolean => change.action === 'set' && /^\s*[{["]/.test(word)
   const names = request.arguments.slice(0, 2).map((word) => (isValue(word) ? '' : word))
   const [component, name = ''] = change.hasComponent ? names : [undefined, names[0]]
   const vhost = (change.isGlobal ? '' : vhostOption(request)) as VhostName // Looked up.
