@@ -43,9 +43,10 @@ export class LeaderMover {
       () => cluster.metadata.isIdle && cluster.areServing(nodes),
     )
     await cluster.commit(nodes.map((node) => setDraining(node, false)))
-    // A queue moves only once its new replica is in sync, and would then repeat the deliveries of the probe's consumers.
+    // A queue moves only once its new replica is in sync, and would then repeat the probe's deliveries.
     const isMoving = (): boolean => [...cluster.newestMetadata.queues(name)].some(({ move }) => move !== undefined)
     await cluster.poll('the requested moves are complete', RECOVERY_MS_MAX, () => !isMoving())
+    await cluster.commit([]) // Every node has applied the last move.
   }
 
   #move(): void {
