@@ -1,12 +1,11 @@
 // Warren compared with itself: other versions, or a queue with arguments beside a plain queue.
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { totalmem } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { buildBundle, type LocalNodeOptions, startCluster } from '@warren/testkit/nodes'
 import { hasReleasedCommit, RELEASES, releaseBundle } from '@warren/testkit/stored-data'
 import { stop } from '../../command-line.ts'
-import { type System, startWarren, warrenOf } from './systems.ts'
+import { HEAP_MIB, type System, startWarren, warrenOf } from './systems.ts'
 
 /** The choices of `--arguments`. No message expires or is dropped, so only the cost of checking is measured. */
 export const ARGUMENTS = {
@@ -19,9 +18,6 @@ export const ARGUMENTS = {
 /** The lines of a benchmark's usage text that explain `versionsOf`. */
 export const AGAINST_USAGE = `  --against LIST    other versions of Warren: releases (${RELEASES.map(({ version }) => version).join(', ')}),
                     folders of checkouts or bundles, or self, which shows the error of the measurement`
-
-/** The heap limit that a node gives itself for the default watermark. The nodes of tests have a lower one. */
-const HEAP_MIB = Math.max(4096, Math.ceil((0.6 * totalmem()) / 2 ** 20))
 
 export interface Version extends Pick<LocalNodeOptions, 'programs'> {
   readonly name: string

@@ -1,5 +1,7 @@
 // The brokers that are compared. Each starts empty on this machine.
+
 import { readFileSync } from 'node:fs'
+import { totalmem } from 'node:os'
 import {
   freePort,
   type LocalNode,
@@ -12,6 +14,8 @@ import { type RabbitmqCluster, startRabbitmqCluster } from '@warren/testkit/rabb
 import type { Replicas } from './scenarios.ts'
 
 const SCRAPE_MS = 5_000
+/** The heap limit that a node gives itself for the default watermark. The nodes of tests have a lower one. */
+export const HEAP_MIB: number = Math.max(4096, Math.ceil((0.6 * totalmem()) / 2 ** 20))
 
 /** Nodes A, B and C (the same one where there is only one), and their processes. */
 export interface System {
@@ -63,7 +67,7 @@ function policies(): readonly (readonly string[])[] {
 }
 
 export async function startWarren(nodes: 1 | 3): Promise<System> {
-  return warrenOf('Warren', await startCluster(nodes, { joined: true }), nodes)
+  return warrenOf('Warren', await startCluster(nodes, { joined: true, heapMib: HEAP_MIB }), nodes)
 }
 
 /** Adds the mirroring policies to a running cluster. */
@@ -100,7 +104,7 @@ export async function startWatchedWarren(): Promise<System> {
   const [http, metrics] = [await freePort(), await freePort()]
   const api = ['--http-host', '127.0.0.1', '--http-port', String(http)]
   const flags = [...api, '--metrics-host', '127.0.0.1', '--metrics-port', String(metrics)]
-  const cluster = await startCluster(1, { joined: false, flags })
+  const cluster = await startCluster(1, { joined: false, flags, heapMib: HEAP_MIB })
   const { uri } = cluster.node(1)
   return {
     name: 'Warren, watched',
