@@ -202,7 +202,7 @@ export class DeferredSessions {
   }
 }
 
-/** DEFERRED-2. */
+/** DEFERRED-2. Whether the session has reached a limit, or takes as much memory as it leaves free for replicas. */
 function isFull({ bytes, records, lease, account }: DeferredSession): boolean {
   return (
     bytes >= SESSION_BYTES_MAX || records.size >= SESSION_RECORDS_MAX || lease.bytes >= account.freeBytes('replica')
