@@ -90,7 +90,9 @@ export class ExpiryRun {
       host.repeat(PUBLISH_GAP_MS_MAX * (isTransactional ? 4 : 1), () => {
         if (!this.#isRunning) return
         if (publisher?.isClosed !== false) publisher = new MandatoryPublisher(host, this.#ledger, isTransactional)
-        const dueMs = world.chance(0.05)
+        // A time from a clock that is ahead would rightly delay the message, and its queue's expiry, beyond the run.
+        const isDelayed = world.chance(0.05) && this.#cluster.clocks.areCorrected
+        const dueMs = isDelayed
           ? Math.ceil(host.broker.services.clock.wallMs()) + world.random.below(DELAY_MS_MAX)
           : undefined
         publisher.publish(Array.from({ length: 1 + world.random.below(3) }, anyQueue), dueMs)
