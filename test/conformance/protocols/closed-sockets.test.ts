@@ -89,13 +89,12 @@ test('after a shutdown the first write fails, and a client that reads has the re
   }
 })
 
-test('after missed heartbeats the first write fails', async () => {
+test.each(['TCP', 'TLS'] as const)('after missed heartbeats the first write over %s fails', async (transport) => {
   const { dials } = await start()
-  const logIn = (port: number) => LOG_INS['AMQP 0-9-1'](port, 2)
-  const writer = await silentClient(dials.TCP, logIn)
-  // It falls silent later, so the broker closes it later.
-  const reader = await silentClient(dials.TLS, logIn)
-  reader.resume()
-  await until('the reader is closed', () => reader.destroyed || reader.readableEnded)
-  expect(await writeFails(writer)).toBe(true)
+  const client = await silentClient(dials[transport], (port) => LOG_INS['AMQP 0-9-1'](port, 2))
+
+  // The socket allows a half-open connection, so its write would succeed after an ordinary close.
+  client.resume()
+  await until('the client is closed', () => client.destroyed || client.readableEnded)
+  expect(await writeFails(client)).toBe(true)
 })
