@@ -10,6 +10,7 @@ import {
   PREFIX_BYTES,
   writePrefix,
 } from './message-reader.ts'
+import { readChunks } from './read-chunks.ts'
 
 /** How much a peer may leave unread before its stream is closed. */
 const QUEUED_BYTES_MAX = 1024 * 1024 * 1024
@@ -24,7 +25,7 @@ export function readMessages(
   const reader = new MessageReader(options)
   let isBroken = false
   let readBuffer: ArrayBufferLike | undefined
-  stream.on('data', (chunk: Buffer) => {
+  readChunks(stream, (chunk) => {
     if (isBroken) return
     if (options.isBorrowed === true && chunk.buffer !== readBuffer) {
       // Node allocates a buffer for each read of an HTTP/2 connection. A data lane is the only stream of its connection
