@@ -20,7 +20,7 @@ beforeEach(() => {
   mayServe = true
   scheduler = new Scheduler(NODE_TIMERS)
   fence = new Fence({
-    clocks: [() => nowMs, () => wallMs],
+    clock: { nowMs: () => nowMs, wallMs: () => wallMs },
     staleMs: () => 1000,
     verify: async () => verdicts.shift() ?? true,
     mayServe: () => mayServe,
@@ -121,7 +121,7 @@ test('an answer to what was asked before another gap does not open it', async ()
   const answers: ((isWell: boolean) => void)[] = []
   const verify = () => new Promise<boolean>((answer) => answers.push(answer))
   fence = new Fence({
-    clocks: [() => nowMs, () => wallMs],
+    clock: { nowMs: () => nowMs, wallMs: () => wallMs },
     staleMs: () => 1000,
     verify,
     mayServe: () => mayServe,

@@ -20,6 +20,7 @@
  */
 import {
   type Cause,
+  type Clock,
   Fifo,
   type Log,
   type Scheduler,
@@ -30,14 +31,14 @@ import {
 } from '@warren/kernel'
 
 interface FenceOptions {
-  /** In milliseconds. A sleeping machine stops some clocks but not others, and a false alarm costs only one check. */
-  readonly clocks: readonly (() => number)[]
+  /** A sleeping machine may stop the monotonic clock, so both are read. A false alarm costs only one check. */
+  readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>
   /** After a stall of this length, other nodes may have declared this node down. */
   readonly staleMs: () => number
   /** Resolves to true if the cluster still accepts this incarnation of the node. */
   readonly verify: () => Promise<boolean>
   /** Whether client requests may be processed now. Called for every input, so it must be cheap. */
-  readonly mayServe: () => boolean
+  readonly mayServe: (nowMs: number) => boolean
   readonly scheduler: Scheduler
   readonly timers: Timers
   readonly log: Log
@@ -65,7 +66,9 @@ export class Fence {
   readonly #options: FenceOptions
   readonly #work = new WorkSource('broker', 'held client input')
   #timer: Timer
-  #beatsAtMs: readonly number[]
+  /** The readings of both clocks at the last beat. */
+  #beatAtMs = 0
+  #beatAtWallMs = 0
   #waiting: Deferred[] = []
   #inputs = new Fifo<Deferred>()
   /** Held input is being released, now or in a deferred task. */
@@ -78,7 +81,7 @@ export class Fence {
 
   constructor(options: FenceOptions) {
     this.#options = options
-    this.#beatsAtMs = options.clocks.map((clock) => clock())
+    this.#recordBeat()
     this.#timer = this.#beatLater()
   }
 
@@ -99,7 +102,10 @@ export class Fence {
 
   /** True if client input must be deferred with `waitWithInput`. During a release, see FENCE-2. */
   get holdsInput(): boolean {
-    return this.isShut || (this.#inputs.size > 0 && !this.#isReleasing) || !(this.#isStopped || this.#mayServe())
+    if (this.#isShut) return true
+    const nowMs = this.#options.clock.nowMs()
+    this.#detectStall(nowMs)
+    return this.#isShut || (this.#inputs.size > 0 && !this.#isReleasing) || !(this.#isStopped || this.#mayServe(nowMs))
   }
 
   waitWithInput(go: () => void, drop: () => void): void {
@@ -119,16 +125,22 @@ export class Fence {
     this.#release('drop')
   }
 
-  #mayServe(): boolean {
-    return !this.isInputHeld && this.#options.mayServe()
+  #mayServe(nowMs = this.#options.clock.nowMs()): boolean {
+    return !this.isInputHeld && this.#options.mayServe(nowMs)
+  }
+
+  #recordBeat(): void {
+    const { clock } = this.#options
+    this.#beatAtMs = clock.nowMs()
+    this.#beatAtWallMs = clock.wallMs()
   }
 
   #beatLater(): Timer {
-    const { timers, staleMs, clocks } = this.#options
+    const { timers, staleMs } = this.#options
     const beat = (): void => {
       this.#timer = this.#beatLater()
       this.#detectStall()
-      this.#beatsAtMs = clocks.map((clock) => clock())
+      this.#recordBeat()
     }
 
     // A late beat would look like a stall, so the next shared tick is used only if it comes soon enough.
@@ -137,16 +149,13 @@ export class Fence {
     return shared ?? timers.after(beatMs, beat)
   }
 
-  #detectStall(): void {
-    const { clocks, staleMs, log } = this.#options
+  #detectStall(nowMs = this.#options.clock.nowMs()): void {
+    const { clock, staleMs, log } = this.#options
     if (this.#isStopped) return
-    let missedMs = 0
-    for (let i = 0; i < clocks.length; i += 1) {
-      missedMs = Math.max(missedMs, (clocks[i]?.() ?? 0) - (this.#beatsAtMs[i] ?? 0))
-    }
+    const missedMs = Math.max(nowMs - this.#beatAtMs, clock.wallMs() - this.#beatAtWallMs)
     if (missedMs < staleMs()) return
     this.#stalls += 1
-    this.#beatsAtMs = clocks.map((clock) => clock())
+    this.#recordBeat()
     if (this.#isShut) return
     this.#isShut = true
     log.warn('node was stalled: pausing clients until the cluster confirms its membership', { missedMs })
@@ -166,7 +175,7 @@ export class Fence {
 
   /** The fence stays shut during the callbacks, so output that they cause is queued behind the earlier output. */
   #release(how: 'go' | 'drop'): void {
-    this.#beatsAtMs = this.#options.clocks.map((clock) => clock())
+    this.#recordBeat()
     for (const deferred of this.#waiting) deferred[how]() // The list may grow during the loop.
     this.#waiting = []
     this.#isShut = false

@@ -111,11 +111,11 @@ export function openFence(
     else timers.after(LINK_POLL_MS, () => whenLinked(done, waitedMs + LINK_POLL_MS))
   }
   return new Fence({
-    clocks: [() => clock.nowMs(), () => clock.wallMs()],
+    clock,
     staleMs: () => metadata.timing.settings.shortestMs * STALE_HEARTBEATS,
     scheduler,
     timers,
-    mayServe: () => metadata.mayServe(clock.nowMs()),
+    mayServe: (nowMs) => metadata.mayServe(nowMs),
     verify: () =>
       new Promise((resolve) => {
         if (metadata.isStandby) return resolve(true) // It has no clients, and cannot be declared down.

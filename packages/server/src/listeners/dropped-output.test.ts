@@ -16,7 +16,7 @@ const FACTS = { peerHost: '127.0.0.1', peerPort: 1, host: '127.0.0.1', port: 555
 async function connect(cluster: BrokerCluster) {
   let nowMs = 0
   const fence = new Fence({
-    clocks: [() => nowMs],
+    clock: { nowMs: () => nowMs, wallMs: () => 0 },
     staleMs: () => 60_000,
     verify: () => new Promise(() => {}),
     mayServe: () => true,

@@ -108,7 +108,7 @@ async function listenBehindFence(layer: string, { logsIn = true, spec = LAYERS[l
   const scheduler = new Scheduler(NODE_TIMERS)
   const log = SILENT_LOG
   const fence = new Fence({
-    clocks: [],
+    clock: { nowMs: () => 0, wallMs: () => 0 },
     staleMs: () => 60_000,
     verify: async () => true,
     mayServe: () => true,

@@ -91,7 +91,7 @@ async function start(proxyTimeoutMs?: number) {
   const node = { mayServe: true }
   const mayServe = () => node.mayServe
   const fence = new Fence({
-    clocks: [],
+    clock: { nowMs: () => 0, wallMs: () => 0 },
     staleMs: () => 60_000,
     verify: async () => true,
     mayServe,
