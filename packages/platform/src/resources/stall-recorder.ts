@@ -28,14 +28,15 @@ const RUNNING_PART_MIN = 0.1
 export class StallRecorder {
   readonly #usage: WorkUsage
   readonly #clock: Clock
-  readonly #window = new Map<WorkSource, number>()
+  /** A source can occur several times. Few windows end with a stall, so only those add up each source's work. */
+  #window: { readonly source: WorkSource; readonly units: number }[] = []
   #windowMs = 0
   #last: { readonly stall: Stall; readonly untilMs: number } | undefined = undefined
 
   constructor(usage: WorkUsage, clock: Clock) {
     this.#usage = usage
     this.#clock = clock
-    usage.onCollected = (source, units) => this.#window.set(source, (this.#window.get(source) ?? 0) + units)
+    usage.onCollected = (source, units) => this.#window.push({ source, units })
   }
 
   /** Undefined if there was no long stall in the last five minutes. */
@@ -52,7 +53,7 @@ export class StallRecorder {
     const stall = cpuMs >= LONG_CPU_MS ? this.#describe(delayMs, cpuMs) : undefined
     if (stall !== undefined) this.#last = { stall, untilMs: this.#clock.nowMs() + REMEMBERED_MS }
 
-    this.#window.clear()
+    this.#window = []
     this.#windowMs = 0
     return stall
   }
@@ -66,11 +67,12 @@ export class StallRecorder {
     if (cpuMs < RUNNING_PART_MIN * delayMs) return { ...times, vhost: null, connection: null }
 
     const byVhost = new Map<string, number>()
-    for (const [{ vhost }, units] of this.#window) {
-      if (vhost !== '') byVhost.set(vhost, (byVhost.get(vhost) ?? 0) + units)
+    const byConnection = new Map<WorkSource, number>()
+    for (const { source, units } of this.#window) {
+      if (source.vhost !== '') byVhost.set(source.vhost, (byVhost.get(source.vhost) ?? 0) + units)
+      if (source.kind === 'connection') byConnection.set(source, (byConnection.get(source) ?? 0) + units)
     }
-    const connections = [...this.#window].filter(([{ kind }]) => kind === 'connection')
-    return { ...times, vhost: heaviest(byVhost) ?? null, connection: heaviest(connections)?.name ?? null }
+    return { ...times, vhost: heaviest(byVhost) ?? null, connection: heaviest(byConnection)?.name ?? null }
   }
 }
 

@@ -10,6 +10,8 @@ import type { Grant } from '../requests/grants.ts'
 export class TransactionPermissions {
   readonly #host: ChannelScope['host']
   readonly #used = new Map<string, Permission>()
+  /** The permissions have been checked: see `add`. */
+  readonly #grants = { [Symbol.iterator]: () => this.#used.values() } as Iterable<Grant>
   #lastRoute: Route | undefined = undefined
   /** Found by a periodic recheck, which also keeps the answers of an authentication backend current. */
   #revocation: SessionError | undefined = undefined
@@ -45,8 +47,7 @@ export class TransactionPermissions {
   }
 
   #hold(): void {
-    const grants = { [Symbol.iterator]: () => this.#used.values() } as Iterable<Grant> // See `add`.
-    this.#host.grants.hold(this, grants, (error) => {
+    this.#host.grants.hold(this, this.#grants, (error) => {
       this.#revocation = error
     })
   }

@@ -36,6 +36,8 @@ const OFFSET_BYTES = 4
 const LAST_INDEX_OFFSET = 0xffffffff
 /** A summary larger than this share of its segment is not written, because it would save little time. */
 const SHARE_MAX = 0.4
+/** Most records have about 50 bytes, which a loop copies faster than a call. The note of a commit can be far larger. */
+const LOOPED_BYTES_MAX = 256
 
 export interface SummarizedBlocks {
   /** The offset after the last block. */
@@ -139,12 +141,15 @@ export class SegmentSummary {
     this.#lastOffset = offset
     const view = this.#view
     view.setUint32(this.#used, offset)
-    // Most records have about 50 bytes, for which these loops are faster than `copy`.
     let at = from
     let to = this.#used + OFFSET_BYTES
+    this.#used += bytes
+    if (bytes > LOOPED_BYTES_MAX) {
+      this.#buffer.set(new Uint8Array(source.buffer, source.byteOffset + from, end - from), to)
+      return
+    }
     for (; at + 4 <= end; at += 4, to += 4) view.setInt32(to, source.getInt32(at, true), true)
     for (; at < end; at += 1, to += 1) view.setUint8(to, source.getUint8(at))
-    this.#used += bytes
   }
 
   #grow(bytes: number): void {

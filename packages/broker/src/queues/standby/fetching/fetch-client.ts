@@ -72,7 +72,7 @@ export class FetchClient {
 
   /** Hot. Whether a fetch is open for the record's queue and epoch. After a promotion, a primary node answers it. */
   awaits(from: NodeId, buffer: Buffer, start: number): boolean {
-    const open = this.#open.get(from)
+    const open = this.#open.size === 0 ? undefined : this.#open.get(from)
     return open !== undefined && open.get(readU64(buffer, start) as QueueUid)?.epoch === readU32(buffer, start + 8)
   }
 
