@@ -2,7 +2,7 @@
  * Operators who move the leaders of a vhost's queues without waiting for each other: by transfers, requested moves and
  * drains. Meanwhile the lanes and the metadata of single nodes fall behind for a moment, as on a busy cluster.
  */
-import type { Command } from '@warren/model'
+import type { Command, Metadata, QueueRecord } from '@warren/model'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import { RECOVERY_MS_MAX, type WaitVhost } from '../waits/wait-vhost.ts'
 
@@ -44,7 +44,10 @@ export class LeaderMover {
     )
     await cluster.commit(nodes.map((node) => setDraining(node, false)))
     // A queue moves only once its new replica is in sync, and would then repeat the probe's deliveries.
-    const isMoving = (): boolean => [...cluster.newestMetadata.queues(name)].some(({ move }) => move !== undefined)
+    const isMoving = (): boolean => {
+      const metadata = cluster.newestMetadata
+      return [...metadata.queues(name)].some((queue) => awaitsMove(metadata, queue))
+    }
     await cluster.poll('the requested moves are complete', RECOVERY_MS_MAX, () => !isMoving())
     await cluster.commit([]) // Every node has applied the last move.
   }
@@ -81,6 +84,12 @@ export class LeaderMover {
     cluster.fabric.stalledNode = this.#isMoving && world.chance(0.5) ? world.pick(others)?.id : undefined
     if (this.#isMoving) world.schedule(world.between(1, DELAY_MS_MAX), () => this.#delayLanes())
   }
+}
+
+/** A leader that an earlier fault has demoted gives up its queue as soon as enough replicas are in sync. */
+function awaitsMove(metadata: Metadata, { move, leader, mirrors, syncSet }: QueueRecord): boolean {
+  const isDemoted = metadata.member(leader)?.demotion !== undefined
+  return move !== undefined || (isDemoted && mirrors.some((mirror) => !syncSet.includes(mirror)))
 }
 
 function setDraining({ id, incarnation }: SimNode, isDraining: boolean): Command {
