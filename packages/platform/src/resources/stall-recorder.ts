@@ -28,7 +28,7 @@ const RUNNING_PART_MIN = 0.1
 export class StallRecorder {
   readonly #usage: WorkUsage
   readonly #clock: Clock
-  /** A source can occur several times. Few windows end with a stall, so only those add up each source's work. */
+  /** A source can occur several times. The units are summed per source only after a stall, which is rare. */
   #window: { readonly source: WorkSource; readonly units: number }[] = []
   #windowMs = 0
   #last: { readonly stall: Stall; readonly untilMs: number } | undefined = undefined

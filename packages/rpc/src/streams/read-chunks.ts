@@ -1,7 +1,7 @@
 /**
  * Passes the input of an HTTP/2 stream on without `Readable`, which follows each chunk with a tick that asks for more
  * input. The stream is never paused, so it keeps reading without that request. Node.js calls `push` for each chunk,
- * which is undocumented. If it did not, the chunks would arrive as 'data' events, and the test would fail.
+ * which is undocumented. If that changed, the chunks would arrive as 'data' events, and read-chunks.test.ts would fail.
  */
 import type { Readable } from 'node:stream'
 

@@ -31,7 +31,7 @@ import {
 } from '@warren/kernel'
 
 interface FenceOptions {
-  /** A sleeping machine may stop the monotonic clock, so both are read. A false alarm costs only one check. */
+  /** Sleep may stop the monotonic clock, so the wall clock is read too. A false alarm costs only one check. */
   readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>
   /** After a stall of this length, other nodes may have declared this node down. */
   readonly staleMs: () => number

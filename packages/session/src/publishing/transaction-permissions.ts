@@ -10,7 +10,7 @@ import type { Grant } from '../requests/grants.ts'
 export class TransactionPermissions {
   readonly #host: ChannelScope['host']
   readonly #used = new Map<string, Permission>()
-  /** The permissions have been checked: see `add`. */
+  /** The cast is safe, because `add` receives only checked permissions. */
   readonly #grants = { [Symbol.iterator]: () => this.#used.values() } as Iterable<Grant>
   #lastRoute: Route | undefined = undefined
   /** Found by a periodic recheck, which also keeps the answers of an authentication backend current. */

@@ -48,7 +48,7 @@ export class LeaderMover {
       const metadata = cluster.newestMetadata
       return [...metadata.queues(name)].some((queue) => awaitsMove(metadata, queue))
     }
-    await cluster.poll('the requested moves are complete', RECOVERY_MS_MAX, () => !isMoving())
+    await cluster.poll('no queue awaits a move', RECOVERY_MS_MAX, () => !isMoving())
     await cluster.commit([]) // Every node has applied the last move.
   }
 
