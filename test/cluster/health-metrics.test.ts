@@ -28,6 +28,7 @@ async function startNode(name) {
     clusterPort: await freePort(),
     ports: { mqtt: await freePort() },
     flags: ['--metrics-host', '127.0.0.1', '--metrics-port', String(metricsPort)],
+    launcher: ['env', 'WARREN_IO_THREADS=2'],
     tls: { caCertFile, certFile, keyFile, checksHost: true },
   })
   metricsPorts.set(node, metricsPort)
@@ -59,6 +60,11 @@ test('the certificate between nodes has its expiry', async () => {
   const expiries = Object.entries(await scrape(first)).filter(([series]) => series.includes('certificate_expiry'))
   const seconds = Date.parse(new X509Certificate(readFileSync(certFile)).validTo) / 1000
   expect(expiries).toEqual([[expect.stringContaining('protocol="clustering"'), seconds]])
+})
+
+test('each thread has its load', async () => {
+  const loads = Object.keys(await scrape(first)).filter((series) => series.includes('thread_load'))
+  expect(loads).toEqual(['main', 'io-1', 'io-2'].map((name) => `rabbitmq_thread_load_ratio{thread="${name}"}`))
 })
 
 test("each node reports a vhost's limits, and its own part of their usage", async () => {

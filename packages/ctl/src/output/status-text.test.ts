@@ -20,6 +20,10 @@ const FACTS = {
   product_version: '0.1.0',
   rabbitmq_version: '3.10.8',
   runtime_version: 'v24.21.0',
+  threads: [
+    { name: 'main', load: 0.5 },
+    { name: 'io-1', load: 0.254, connections: 3 },
+  ],
   totals: { connection_count: 3, queue_count: 2, virtual_host_count: 1 },
   uptime: 99,
   vm_memory_high_watermark_limit: 0,
@@ -45,6 +49,8 @@ test("status has RabbitMQ's sections", () => {
   for (const line of [
     'OS PID: 42',
     'RabbitMQ version: 3.10.8',
+    'Load of thread main: 50%',
+    'Load of thread io-1: 25%, connections: 3',
     'Memory alarm on node rabbit@a',
     'Total memory used: 0.1226 gb',
     'external: 0.06 gb (48.94 %)',
