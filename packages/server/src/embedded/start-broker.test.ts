@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { connect } from 'amqplib'
 import { expect, test } from 'vitest'
 import { startBroker } from '../index.ts'
+import { embeddedConfig } from './broker-options.ts'
 
 const QUEUE = 'letters'
 
@@ -80,6 +81,11 @@ test('settings and the HTTP API are those of the program', async () => {
     await broker.stop()
   }
 }, 60_000)
+
+test('an embedded broker has no I/O threads by default, whatever the number of cores', () => {
+  const ports = { amqp: 5672, http: 'none', cluster: 25672, protocols: {} } as const
+  expect(embeddedConfig({}, { name: 'rabbit@localhost', directory: 'data', ports }, tmpdir()).ioThreads).toBe(0)
+})
 
 test('what is wrong is said, and nothing is left running', async () => {
   await expect(startBroker({ settings: { chanel_max: 5 } })).rejects.toThrow(/chanel_max/)
