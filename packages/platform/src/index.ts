@@ -38,4 +38,4 @@ export { awaitHello, HandshakeQueue, queueHandshakes } from './tls/handshake-que
 export { type InterNodeCertificate, watchInterNodeCertificate } from './tls/inter-node-certificate.ts'
 export { type OutgoingContext, outgoingContext } from './tls/outgoing-context.ts'
 export { namedSuiteFacts, tlsFacts } from './tls/tls-facts.ts'
-export { acceptedSocket, guardedOptions, guardTls } from './tls/tls-guard.ts'
+export { guardedOptions, guardTls } from './tls/tls-guard.ts'

@@ -9,6 +9,7 @@ import { type CipherGCMTypes, createCipheriv, createHmac } from 'node:crypto'
 import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
+import { descriptorOf } from '../sockets/socket-handles.ts'
 
 export const ALERTS = {
   badCertificate: 42,
@@ -44,8 +45,7 @@ export function trafficSecretOf(line: Buffer): Buffer | undefined {
 /** Must be called in the `secure` event of `socket`. `tcp` is the socket below it. Returns false if nothing was sent. */
 export function sendAlert(socket: TLSSocket, tcp: Socket, alert: Alert, secret: Buffer | undefined): boolean {
   const record = alertRecord(socket, alert, secret)
-  const handle: { readonly fd?: number } | null | undefined = Reflect.get(tcp, '_handle')
-  const descriptor = handle?.fd ?? -1 // Negative on Windows.
+  const descriptor = descriptorOf(tcp)
   if (record === undefined || descriptor < 0) return false
   try {
     // A write through the stream could complete later, and would then be reported to the TLS layer as its own.

@@ -27,18 +27,3 @@ export function enforceSendTimeout(
   const timer = setInterval(check, Math.max(CHECK_MS_MIN, timeoutMs / CHECKS)).unref()
   socket.once('close', () => clearInterval(timer))
 }
-
-interface StreamHandle {
-  readonly bytesWritten?: number
-  readonly writeQueueSize?: number
-  /** The TCP handle below a TLS handle. */
-  readonly _parent?: StreamHandle | null
-}
-
-/** The output that the operating system has accepted. The socket's own count includes what is still queued. */
-export function acceptedBytesOf(socket: Socket): number {
-  const own: StreamHandle | null | undefined = Reflect.get(socket, '_handle')
-  // The counts of a TLS handle change only when a whole write has completed.
-  const handle = own?._parent ?? own
-  return (handle?.bytesWritten ?? socket.bytesWritten) - (handle?.writeQueueSize ?? socket.writableLength)
-}

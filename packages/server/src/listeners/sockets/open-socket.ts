@@ -2,13 +2,13 @@
 import type { Socket } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { Cause } from '@warren/kernel'
-import { acceptedSocket } from '@warren/platform/client-sockets'
-import { acceptedBytesOf, enforceSendTimeout } from '../options/send-timeout.ts'
+import { acceptedBytesOf, acceptedSocket, descriptorOf } from '@warren/platform/client-sockets'
+import { enforceSendTimeout } from '../options/send-timeout.ts'
 import { TlsRecords } from '../tls/tls-records.ts'
 import type { WebSocketStream } from '../web-socket/web-socket-stream.ts'
 import { resetSocket } from './reset-socket.ts'
 import { readInto } from './shared-read-buffer.ts'
-import { descriptorOf, wasTransferred } from './socket-internals.ts'
+import { wasTransferred } from './socket-internals.ts'
 import { readBeforeFailure } from './unread-input.ts'
 
 /** A chunk is valid only during the call. */

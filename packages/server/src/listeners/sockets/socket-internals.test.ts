@@ -5,13 +5,13 @@ import { connect, createServer } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls'
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads'
+import { descriptorOf } from '@warren/platform/client-sockets'
 import { Authority } from '@warren/testkit/certificates'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { SLICE_BYTES } from '../tls/sliced-encryption.ts'
 import {
   CAN_TRANSFER_SOCKETS,
   copiesDuringWrite,
-  descriptorOf,
   isTransferable,
   transferSocket,
   wasTransferred,

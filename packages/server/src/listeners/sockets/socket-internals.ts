@@ -18,12 +18,6 @@ export const CAN_TRANSFER_SOCKETS =
   process.platform !== 'win32' &&
   Object.getOwnPropertySymbols(Socket.prototype).some(({ description }) => description === 'messaging_transfer_symbol')
 
-/** Negative on Windows, and in runtimes that hide the handle. */
-export function descriptorOf(socket: Socket): number {
-  const handle: { readonly fd?: unknown } | null | undefined = Reflect.get(socket, '_handle')
-  return typeof handle?.fd === 'number' ? handle.fd : -1
-}
-
 /** Whether a TCP socket is open in both directions, and Node.js holds none of its input or output. */
 export function isTransferable(socket: Socket): boolean {
   return socket.readyState === 'open' && socket.readableLength === 0 && socket.writableLength === 0

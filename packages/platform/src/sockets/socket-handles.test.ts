@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
-import { acceptedBytesOf } from './send-timeout.ts'
+import { acceptedBytesOf } from './socket-handles.ts'
 
 test('a TLS client makes progress while it reads one large write', async () => {
   const [psk, ciphers] = [Buffer.alloc(16, 1), 'PSK+HIGH']
