@@ -132,6 +132,16 @@ async function recordingRefusal<Value>(context: AppContext, prepare: () => Promi
   }
 }
 
+/** Runs a hand-written command, and records the refusal that it throws or returns. A usage error gets no entry. */
+export async function runRecordingRefusal(
+  context: AppContext,
+  run: (context: AppContext) => Promise<ControlReply>,
+): Promise<ControlReply> {
+  const reply = await recordingRefusal(context, () => run(context))
+  if (reply.kind === 'error' && reply.reason === undefined) recordRefusedChange(context, 'rejected')
+  return reply
+}
+
 /** An older ctl sends `--dry-run` under the plain name. Only a command that declares the option handles it itself. */
 function olderIntent({ options = [] }: CommandDeclaration, request: ControlRequest): Intent {
   const isDeclared = options.some(({ flags }) => flags === '--dry-run')

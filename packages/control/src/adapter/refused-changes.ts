@@ -64,6 +64,7 @@ export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
   clear_password: { ...USER, detail: 'password' },
   clear_old_password: { ...USER, detail: 'password' },
   ...setAndClear('permissions', { kind: 'permission' }),
+  set_permissions_globally: { action: 'set', kind: 'permission', detail: 'all vhosts', isGlobal: true },
   ...setAndClear('topic_permissions', { kind: 'topic_permission' }),
 
   ...setAndClear('policy', { kind: 'policy' }),
@@ -81,6 +82,9 @@ export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
   enable_feature_flag: { ...CLUSTER, detail: 'feature flag' },
   promote_standby: { ...CLUSTER, detail: 'promotion' },
   switchover: { ...CLUSTER, detail: 'switchover' },
+  restore: { ...CLUSTER, detail: 'restore of a backup', name: '' },
+  migrate: { ...CLUSTER, detail: 'migration' },
+  forget_cluster_node: { action: 'delete', kind: 'node', isGlobal: true },
 }
 
 function setAndClear(noun: string, change: Omit<CommandChange, 'action'>): Record<string, CommandChange> {

@@ -11,6 +11,7 @@ import {
   listPermissions,
   listTopicPermissions,
   loginRows,
+  recordedKind,
   resetLoginCounts,
   runAction,
   runOnNode,
@@ -22,7 +23,13 @@ import {
   verdictOn,
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
-import { accepted, actionCommand, deletedQueuesReply, warningsReply } from '../adapter/action-command.ts'
+import {
+  accepted,
+  actionCommand,
+  deletedQueuesReply,
+  runRecordingRefusal,
+  warningsReply,
+} from '../adapter/action-command.ts'
 import {
   type AppContext,
   type CommandContext,
@@ -46,6 +53,7 @@ import {
   usage,
 } from '../adapter/failures.ts'
 import { effectsReply } from '../adapter/intent.ts'
+import { recordRefusedChange } from '../adapter/refused-changes.ts'
 
 /** Every user may log in from this address. */
 const LOOPBACK = '127.0.0.1'
@@ -59,7 +67,11 @@ export const USER_COMMANDS: ControlCommandTable = {
   list_user_topic_permissions: actionCommand(listTopicPermissions, { refused: userTerm }),
   authenticate_user: { needs: 'running', arguments: 2, run: authenticateUser },
   set_permissions: actionCommand(setPermissions, { refused: permissionRefused }),
-  set_permissions_globally: { needs: 'running', hasDryRun: true, run: setPermissionsGlobally },
+  set_permissions_globally: {
+    needs: 'running',
+    hasDryRun: true,
+    run: (context) => runRecordingRefusal(context, setPermissionsGlobally),
+  },
   clear_permissions: actionCommand(clearPermissions, { refused: permissionRefused }),
   set_topic_permissions: actionCommand(setTopicPermissions, { refused: permissionRefused }),
   clear_topic_permissions: actionCommand(clearTopicPermissions, { refused: permissionRefused }),
@@ -104,16 +116,18 @@ async function setPermissionsGlobally(context: AppContext): Promise<ControlReply
   const [, configure = '', write = '', read = ''] = exactArguments(context.request, 4)
   const user = nameArgument(context.request, 0, 'user')
   const vhosts = Array.from(context.app.metadata.vhosts(), ({ name }) => name)
+  const refusalOf = (error: ActionError) => new CommandRefusal(permissionRefused(error), recordedKind(error))
   if (context.intent !== undefined && context.intent.kind !== 'run') {
     const patterns = { user: user as UserName, configure, write, read } // Validated with the commands.
     const commands = vhosts.map((vhost) => ({ kind: 'setPermissions', vhost, ...patterns }) as const)
     const verdict = await verdictOn(context.intent, () => effectsOfCommands(context, commands))
-    if (!verdict.ok) return permissionRefused(verdict.error)
+    if (!verdict.ok) throw refusalOf(verdict.error)
+    if (verdict.value.kind === 'exceeded') recordRefusedChange(context, 'conflict')
     if (verdict.value.kind !== 'run') return effectsReply(verdict.value)
   }
   for (const vhost of vhosts) {
     const outcome = await runAction(context, setPermissions, { user, vhost, configure, write, read })
-    if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') return permissionRefused(outcome.error)
+    if (!outcome.ok && outcome.error.kind !== 'noSuchVhost') throw refusalOf(outcome.error)
   }
   return DONE
 }

@@ -14,6 +14,7 @@ import {
   siteRefusal,
 } from '@warren/operations'
 import type { ControlReply, DataChannel } from '@warren/rpc'
+import { runRecordingRefusal } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   allowOptions,
@@ -30,7 +31,7 @@ export const BACKUP_COMMANDS: ControlCommandTable = {
   backup: { needs: 'running', arguments: 1, run: backUp },
   /** ctl sends this once it has synced and renamed the file, with the `scope` of the backup's result. */
   backup_written: { needs: 'running', arguments: 1, run: recordWritten },
-  restore: { needs: 'running', arguments: 1, run: restore },
+  restore: { needs: 'running', arguments: 1, run: (context) => runRecordingRefusal(context, restore) },
 }
 
 const PROGRESS_MS = 1_000

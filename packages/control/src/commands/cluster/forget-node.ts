@@ -17,7 +17,7 @@ import {
 } from '@warren/operations'
 import type { ControlReply } from '@warren/rpc'
 
-import { accepted } from '../../adapter/action-command.ts'
+import { accepted, runRecordingRefusal } from '../../adapter/action-command.ts'
 import { type CommandContext, CommandRefusal, DONE, exactArguments, flagOption } from '../../adapter/command.ts'
 
 import { type Failure, notClusterNode, onlyDiscNode, refused, wrongState } from '../../adapter/failures.ts'
@@ -31,7 +31,15 @@ interface Removal extends RemovalPreview {
   readonly member: MemberRecord
 }
 
-export async function forget(context: CommandContext): Promise<ControlReply> {
+export function forget(context: CommandContext): Promise<ControlReply> {
+  const app = context.node.app()
+  if (app === undefined) return removeMember(context) // Only a running application records changes.
+  // The entry of a removal names the node without its port, so the entry of a refusal does too.
+  const request = { ...context.request, arguments: context.request.arguments.map((word) => withoutPort(word)) }
+  return runRecordingRefusal({ ...context, app, request }, () => removeMember(context))
+}
+
+async function removeMember(context: CommandContext): Promise<ControlReply> {
   const { node, request, log, emitRow } = context
   // The ctl of 0.7.0 repeats --dry-run as an argument.
   const isRepeated = context.intent === undefined && flagOption(request, 'dry-run')
@@ -49,7 +57,9 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
     if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
     const verdict = accepted(await verdictOn(intent, async () => ok(await removalEffects({ node, app }, member))))
     if (verdict.kind === 'dryRun' && isRepeated) for (const warning of verdict.effects.summary) emitRow({ warning })
-    if (verdict.kind !== 'run') return effectsReply(verdict)
+    const reply = verdict.kind === 'run' ? undefined : effectsReply(verdict)
+    if (reply?.kind === 'error') throw new CommandRefusal(reply, 'conflict') // The confirmation is out of date.
+    if (reply !== undefined) return reply
   }
 
   // The cost of the standby site's lag is reported before anything changes.
@@ -57,7 +67,7 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
   for (const warning of standbyWarnings(app.metadata, losses, lag?.confirmedBeforeMs)) emitRow({ warning })
   const { deleted, deletedExchanges, incomplete } = losses
   const outcome = await app.forgetMember(member.id)
-  if (!outcome.ok) return forgetRefused(outcome.error)
+  if (!outcome.ok) throw new CommandRefusal(forgetRefused(outcome.error), outcome.error.kind)
   await app.barrier()
 
   // Every node logs the deleted queues when it applies the removal.
@@ -82,7 +92,7 @@ export async function forget(context: CommandContext): Promise<ControlReply> {
 async function findRemoval({ app, request }: RemovalContext, name: string): Promise<Removal> {
   await app.barrier() // The member may have joined through another node a moment ago.
   const member = [...app.metadata.allMembers()].find((one) => one.name === name)
-  if (member === undefined) throw new CommandRefusal(notClusterNode())
+  if (member === undefined) throw new CommandRefusal(notClusterNode(), 'notFound')
 
   const losses = await removalLosses(app.metadata, member.id)
   const refusal = flagOption(request, 'force') ? undefined : lastCopyRefusal(app.metadata, losses)

@@ -1,9 +1,9 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 
 import { AMQP10_CHOICES, finishStep, planStep, startStep, statusStep, verifyStep } from '@warren/migration'
-import { type Outcome, parseDefinitionsText, runAction } from '@warren/operations'
+import { isJsonObject, type Outcome, parseDefinitionsText, recordedKind, runAction } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
-import { accepted } from '../../adapter/action-command.ts'
+import { accepted, runRecordingRefusal } from '../../adapter/action-command.ts'
 import {
   type AppContext,
   type ControlCommandTable,
@@ -14,8 +14,14 @@ import {
   vhostOption,
 } from '../../adapter/command.ts'
 import { badArgument, usage } from '../../adapter/failures.ts'
+import { recordRefusedChange } from '../../adapter/refused-changes.ts'
 
-export const MIGRATE_COMMANDS: ControlCommandTable = { migrate: { needs: 'running', run: migrate } }
+export const MIGRATE_COMMANDS: ControlCommandTable = {
+  migrate: {
+    needs: 'running',
+    run: (context) => (isChange(context) ? runRecordingRefusal(context, migrate) : migrate(context)),
+  },
+}
 
 interface Step {
   readonly takesAddress: boolean
@@ -69,7 +75,24 @@ async function migrate(context: AppContext): Promise<ControlReply> {
   if (amqp10 !== undefined && !AMQP10_CHOICES.some((choice) => choice === amqp10))
     return badArgument(`--amqp10 must be one of ${AMQP10_CHOICES.join(', ')}`)
   await context.app.barrier() // Best effort.
-  return done(accepted(await step.run(context)))
+  const outcome = await step.run(context)
+  if (isChange(context)) {
+    if (!outcome.ok) recordRefusedChange(context, recordedKind(outcome.error))
+    else if (hasObstacles(outcome.value)) recordRefusedChange(context, 'conflict')
+  }
+  return done(accepted(outcome))
+}
+
+/** The other steps only read, so their failures get no entry in the history. */
+function isChange({ request }: AppContext): boolean {
+  return ['start', 'back', 'finish'].includes(request.arguments[0] ?? '')
+}
+
+/** A step whose plan has obstacles is refused, although it returns the plan instead of an error. */
+function hasObstacles(result: Json): boolean {
+  const plan = isJsonObject(result) ? result['plan'] : undefined
+  const obstacles = isJsonObject(plan) ? plan['obstacles'] : undefined
+  return Array.isArray(obstacles) && obstacles.length > 0
 }
 
 async function takeFile(context: AppContext, step: typeof planStep): Promise<Outcome<Json>> {
