@@ -25,12 +25,13 @@ export interface LogTarget {
   readonly sink: LogSink
 }
 
-/** `consoleSink` replaces standard output. */
+/** `consoleSink` replaces standard output. `signal` closes the connection to syslog. */
 export function openTargets(
   outputs: readonly LogOutputConfig[],
   base: LogFields,
   exchangeSink: LogSink,
   consoleSink?: LogSink,
+  signal?: AbortSignal,
 ): readonly LogTarget[] {
   const ofConsole = outputs.find(({ kind }) => kind === 'stdout' || kind === 'stderr')
   const consoleStyle: LogStyle = ofConsole?.style ?? { format: 'text' }
@@ -52,7 +53,11 @@ export function openTargets(
     const fallBack = (line: string | undefined): void => {
       if (line !== undefined && !isAlsoOnConsole) terminal.write(line, 'warn')
     }
-    if (output.kind === 'syslog') return withFallback(new SyslogOutput(output.server, report), report, fallBack)
+    if (output.kind === 'syslog') {
+      const syslog = new SyslogOutput(output.server, report)
+      signal?.addEventListener('abort', () => syslog.close())
+      return withFallback(syslog, report, fallBack)
+    }
     const write = logThread().open(
       { path: output.path, rotation: output.rotation },
       (error, line) => {

@@ -61,6 +61,8 @@ interface LogOptions {
   readonly names?: NodeNames
   /** Standard output when absent. */
   readonly sink?: LogSink
+  /** Closes the connection to syslog, for a node that stops before its process ends. */
+  readonly signal?: AbortSignal
   /** Takes the events that `outputs` would write, because another process has those outputs open. */
   readonly forward?: (event: LogEvent) => void
 }
@@ -77,7 +79,7 @@ export function openLog(options: LogOptions): Log {
   const outputs = options.outputs ?? [{ kind: 'stdout', level, style: { format } }]
   const targets =
     options.forward === undefined
-      ? openTargets(outputs, base, exchange, options.sink)
+      ? openTargets(outputs, base, exchange, options.sink, options.signal)
       : outputs.map(({ level, scope, style }) => ({ level, scope, format: formatterOf(style), sink: { write() {} } }))
   return new ScopedLog({ scopeLevels: {}, names: new NodeNames(), ...options, base, control, targets, scope: '' })
 }

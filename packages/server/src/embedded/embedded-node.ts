@@ -27,6 +27,7 @@ type NodeFiles = { readonly disk: Disk } & Pick<IdentityFiles, 'wipe' | 'forgetR
 interface Run {
   readonly node: OpenNode
   readonly log: Log
+  readonly logCloser: AbortController
   readonly loopMonitor: LoopMonitor
   /** Undefined if the data is in memory. */
   readonly lock: DirectoryLock | undefined
@@ -180,12 +181,14 @@ export class EmbeddedNode {
 
   async #open(): Promise<OpenNode> {
     const lock = this.#memory === undefined ? await this.#lockDirectory() : undefined
+    const logCloser = new AbortController()
     try {
-      const run = await this.#openRun()
-      this.#run = { ...run, lock }
+      const run = await this.#openRun(logCloser.signal)
+      this.#run = { ...run, lock, logCloser }
       this.#place = { ...this.#place, ports: { ...this.#place.ports, cluster: run.node.clusterPort } }
       return run.node
     } catch (error) {
+      logCloser.abort()
       await lock?.release()
       throw error
     }
@@ -199,12 +202,12 @@ export class EmbeddedNode {
     return lock.value
   }
 
-  async #openRun(): Promise<Omit<Run, 'lock'>> {
+  async #openRun(signal: AbortSignal): Promise<Omit<Run, 'lock' | 'logCloser'>> {
     const config = this.#config
     const names = new NodeNames()
     const logControl = new LogControl()
     const base = { node: this.#place.name }
-    const log = openLog({ names, control: logControl, outputs: config.logOutputs, base, sink: OUTPUT })
+    const log = openLog({ names, control: logControl, outputs: config.logOutputs, base, sink: OUTPUT, signal })
     const files = await this.#openFiles(log)
     const loopMonitor = new LoopMonitor(log)
     const dependencies = { config, cookie: this.#cookie, tls: undefined, log, logControl, names, loopMonitor }
@@ -244,6 +247,7 @@ export class EmbeddedNode {
     await run.node.runtime.stopApp()
     await run.node.close()
     run.loopMonitor.stop()
+    run.logCloser.abort()
     await run.lock?.release()
   }
 }

@@ -2,7 +2,7 @@
 import dns from 'node:dns'
 import { once } from 'node:events'
 import { syncBuiltinESMExports } from 'node:module'
-import { connect, getDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
+import { connect, createServer, getDefaultAutoSelectFamilyAttemptTimeout } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
 import { HttpClient } from '@warren/platform'
@@ -125,3 +125,23 @@ test.runIf(process.platform === 'linux').each(Object.keys(CLIENTS))(
     expect(await firstBytes).toEqual({ text: expect.stringMatching(greeting), lookups: 1 })
   },
 )
+
+test('a broker that stops closes its connection to syslog', async () => {
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const accepted = once(server, 'connection')
+  const target = {
+    'log.syslog.transport': 'tcp',
+    'log.syslog.host': '127.0.0.1',
+    'log.syslog.port': server.address().port,
+  }
+  const broker = await startBroker({ settings: { 'log.syslog': true, ...target } })
+  const [socket] = await accepted
+  socket.resume()
+  await broker.stop()
+
+  await expect
+    .poll(() => socket.destroyed, { timeout: 5000 })
+    .toBe(true)
+    .finally(() => socket.destroy())
+})
