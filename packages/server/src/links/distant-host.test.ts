@@ -96,6 +96,13 @@ const CLIENTS = {
         .catch(() => {})
     },
   ],
+  'syslog over TCP': [
+    /^\d+ <\d+>/,
+    (port) => {
+      const server = { 'log.syslog.transport': 'tcp', 'log.syslog.host': HOST, 'log.syslog.port': port }
+      return startBroker({ settings: { 'log.syslog': true, 'log.syslog.level': 'info', ...server } })
+    },
+  ],
   ctl: [
     /./s,
     (port) => {
