@@ -1,8 +1,13 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, linkSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { readOrCreateCookie, useCookie } from './cookie.ts'
+
+vi.mock('node:fs', async (original) => {
+  const real = await original<typeof import('node:fs')>()
+  return { ...real, linkSync: vi.fn(real.linkSync) }
+})
 
 let folder: string
 beforeEach(() => {
@@ -23,6 +28,31 @@ test('an absent cookie is made: 20 capitals, for the owner only, and found again
   expect(made.ok && made.value.toString()).toMatch(/^[A-Z]{20}$/)
   expect(statSync(file).mode & 0o777).toBe(0o400)
   expect(readOrCreateCookie(file)).toEqual(made)
+})
+
+function refuseLink(): never {
+  throw Object.assign(new Error('operation not permitted'), { code: 'EPERM' })
+}
+
+test('without hard links, the cookie is written directly, for the owner only', () => {
+  const link = vi.mocked(linkSync).mockClear().mockImplementationOnce(refuseLink)
+  const file = join(folder, 'cookie')
+  const made = readOrCreateCookie(file)
+
+  expect(link).toHaveBeenCalledOnce()
+  expect(made.ok && made.value.toString()).toMatch(/^[A-Z]{20}$/)
+  expect(statSync(file).mode & 0o777).toBe(0o400)
+  expect(readdirSync(folder), 'no temporary file remains').toEqual(['cookie'])
+})
+
+test('without hard links, a cookie that another node has just created is used', () => {
+  vi.mocked(linkSync).mockImplementationOnce(() => {
+    written('OTHER', 0o600)
+    refuseLink()
+  })
+
+  expect(readOrCreateCookie(join(folder, 'cookie'))).toEqual({ ok: true, value: Buffer.from('OTHER') })
+  expect(readdirSync(folder), 'no temporary file remains').toEqual(['cookie'])
 })
 
 test('two new cookies differ', () => {
