@@ -121,6 +121,13 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     await section.getByText('Heap').waitFor()
   })
 
+  test("the page of a node shows its main thread's load", async () => {
+    await open('nodes/{node}', 'rabbit1')
+    const section = tour.page.locator('section', { has: tour.page.getByRole('heading', { name: 'Thread load' }) })
+    await section.getByText('main', { exact: true }).waitFor()
+    await section.getByText(/\d+ %/).first().waitFor()
+  })
+
   test('the page of refusals explains a nack, and shows the names of queues as text', async () => {
     const { api } = tour.console
     const name = '<b>x</b> full'
