@@ -207,6 +207,7 @@ describe('three nodes', () => {
     await ask('reader', 'DELETE', '/queues/%2F/absent/contents')
     await ask('reader', 'PUT', '/policies/%2F/guarded', { pattern: '', definition: { 'max-length': 1 } })
     await ask('reader', 'DELETE', '/users/guest')
+    await ask('reader', 'DELETE', '/migration')
     await ask('reader', 'DELETE', '/queues/closed/guarded')
     await ask('reader', 'DELETE', '/queues/invented/guarded')
     await ask('guest', 'PUT', '/exchanges/%2F/invalid', { durable: 'perhaps' })
@@ -226,6 +227,7 @@ describe('three nodes', () => {
         'reader purge queue / absent notFound',
         'reader set policy / guarded accessRefused',
         'reader delete user null guest accessRefused',
+        'reader change cluster null  accessRefused',
         'reader delete queue null guarded accessRefused',
         'reader delete queue null guarded notFound',
         'guest create exchange / invalid rejected',
@@ -292,6 +294,14 @@ describe('three nodes', () => {
     const words = ['-s', 'list_changes', '--name', 'deleted', '--user', 'amqp091', '--since', '1h']
     expect(await cluster.node(2).mustCtl(...words, 'action', 'address', 'messages')).toBe('delete\t127.0.0.1\t2\n')
   }, 300_000)
+
+  test('the removal of the lost node names its operator', async () => {
+    await cluster.node(1).mustCtl('forget_cluster_node', cluster.node(3).options.name, '--force')
+
+    await expect
+      .poll(() => changes(2, 'kind=node&action=delete'), { timeout: WAIT_MS })
+      .toMatchObject([{ name: cluster.node(3).options.name, user: 'rmq-cli', client: 'forget_cluster_node' }])
+  })
 })
 
 test('beside a node of the last release, deletions work in both directions', { timeout: 300_000 }, async (context) => {

@@ -13,6 +13,7 @@ import type { Call } from './call.ts'
 type RouteChange = Pick<ChangeSubject, 'action' | 'kind' | 'detail'> & { readonly name?: string }
 
 const IMPORT: RouteChange = { action: 'change', kind: 'cluster', detail: 'import of definitions' }
+const MIGRATION: RouteChange = { action: 'change', kind: 'cluster', detail: 'migration' }
 const REPLICAS: RouteChange = { action: 'change', kind: 'queue', detail: 'replicas' }
 const PROTECTION: RouteChange = { action: 'change', kind: 'vhost', detail: 'deletion protection' }
 const SHOVEL_DELETION: RouteChange = { action: 'delete', kind: 'parameter', detail: 'shovel' }
@@ -67,6 +68,8 @@ export const ROUTE_CHANGES: Readonly<Record<string, RouteChange>> = {
   'POST /definitions': IMPORT,
   'POST /definitions/:of': IMPORT,
   'POST /all-configuration': IMPORT,
+  'PUT /migration': MIGRATION,
+  'DELETE /migration': MIGRATION,
   'PUT /cluster-name': { action: 'change', kind: 'cluster', detail: 'name' },
   'PUT /feature-flags/:name/enable': { action: 'change', kind: 'cluster', detail: 'feature flag' },
   'POST /standby/promotion': { action: 'change', kind: 'cluster', detail: 'promotion' },

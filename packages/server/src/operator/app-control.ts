@@ -281,7 +281,7 @@ export class RunningApp implements AppControl {
   }
 
   forgetMember(id: NodeId): Promise<Result<void, ForgetError>> {
-    return new Promise((resolve) => this.#application.metadata.forget(id, resolve))
+    return new Promise((resolve) => this.#application.metadata.forget(id, resolve, { actor: currentActor() }))
   }
 
   login(
