@@ -34,10 +34,12 @@ const PACKED_INHERITANCES_MAX = 8
 const NO_INHERITANCES: readonly Inheritance[] = []
 
 /**
- * Only rejected publishes cause gaps. Sequences before the oldest run become unknown (SEQUENCE-3); they were answered
- * long ago.
+ * Only rejected publishes cause gaps, and sequences before the oldest run become unknown (SEQUENCE-3). A queue at its
+ * length limit can begin a run in every turn, and the runs must reach back to the oldest unanswered publish.
  */
-const RUNS_MAX = 16
+const RUNS_MAX = 256
+/** Every turn logs its producers' runs, and a dormant queue has answered all publishes, so both keep fewer. */
+const STORED_RUNS_MAX = 16
 
 type PackedRuns = readonly [highest: number, firsts: readonly number[], lasts: readonly number[]]
 type PackedProducer = readonly [node: string, incarnation: number, number: number, all: PackedRuns, logged: PackedRuns]
@@ -56,6 +58,11 @@ export class Runs {
   readonly firsts: number[] = []
   readonly lasts: number[] = []
   highest = 0
+  readonly #countMax: number
+
+  constructor(countMax: number) {
+    this.#countMax = countMax
+  }
 
   /** Hot path. */
   take(sequence: number): void {
@@ -70,7 +77,7 @@ export class Runs {
   add(first: number, last: number): void {
     this.firsts.push(first)
     this.lasts.push(last)
-    if (this.firsts.length > RUNS_MAX) {
+    if (this.firsts.length > this.#countMax) {
       this.firsts.shift()
       this.lasts.shift()
     }
@@ -78,11 +85,11 @@ export class Runs {
   }
 
   pack(): PackedRuns {
-    return [this.highest, this.firsts, this.lasts]
+    return [this.highest, this.firsts.slice(-STORED_RUNS_MAX), this.lasts.slice(-STORED_RUNS_MAX)]
   }
 
-  static unpack([highest, firsts, lasts]: PackedRuns): Runs {
-    const runs = new Runs()
+  static unpack([highest, firsts, lasts]: PackedRuns, countMax: number): Runs {
+    const runs = new Runs(countMax)
     runs.highest = highest
     runs.firsts.push(...firsts)
     runs.lasts.push(...lasts)
@@ -99,9 +106,9 @@ export class Producer {
   readonly key: string
   /** A sequence was taken without a message, so the mirrors cannot derive the runs from the messages. */
   hasSkipped = false
-  #runs = new Runs()
+  #runs = new Runs(RUNS_MAX)
   /** The logged sequences. The others become unknown after a restart. */
-  #logged = new Runs()
+  #logged = new Runs(STORED_RUNS_MAX)
   #isNoted = true
 
   constructor(node: string, incarnation: number, number: number) {
@@ -135,7 +142,8 @@ export class Producer {
   /** Whether the sequence is in a gap that the table still tracks. */
   isInGap(sequence: number): boolean {
     const { firsts } = this.#runs
-    const isTracked = firsts.length < RUNS_MAX || sequence > (firsts[0] as number) // There are RUNS_MAX runs.
+    // Runs from the log or from a dormant queue may have lost their predecessors at the lower limit.
+    const isTracked = firsts.length < STORED_RUNS_MAX || sequence > (firsts[0] as number) // There are runs.
     return isTracked && this.fateOf(sequence) === 'unknown'
   }
 
@@ -182,8 +190,8 @@ export class Producer {
   }
 
   unpack(all: PackedRuns, logged: PackedRuns): void {
-    this.#runs = Runs.unpack(all)
-    this.#logged = Runs.unpack(logged)
+    this.#runs = Runs.unpack(all, RUNS_MAX)
+    this.#logged = Runs.unpack(logged, STORED_RUNS_MAX)
   }
 
   /** Restores the sequences that were accepted before a restart. */
