@@ -41,6 +41,16 @@ describe('a running member', () => {
     expect(node.log.matching('node is down')).toMatchObject([{ reason }])
   })
 
+  test('is not declared unreachable by a leader that suspects most voters, until a majority is reachable', () => {
+    const { node, tick } = leading({ peers: { b: DOWN, c: DOWN } })
+    expect(node.commands).toEqual([])
+
+    node.set({ peers: { b: { isUp: true } } })
+    tick(100)
+
+    expect(node.commands).toMatchObject([{ kind: 'nodeUnreachable', node: 'c' }])
+  })
+
   test('is declared down in one stage while older versions may be members', () => {
     expect(leading(NO_FLAGS, { peers: { c: DOWN } }).node.commands).toEqual([
       { kind: 'nodeDown', node: 'c', incarnation: 1 },

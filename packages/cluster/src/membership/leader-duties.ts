@@ -208,11 +208,23 @@ export class LeaderDuties {
     }
     const hasExited = this.#hasExited(member)
     if (isOnlyUnreachable && !hasExited && (this.#host.isLeased(id) || this.#handOver(id))) return
+    if (isOnlyUnreachable && !hasExited && this.#isCutOff()) return
     if (isOnlyUnreachable && hasExited && this.#mayServeBehindFirewall(member)) return
     log.warn('node is down', { node: member.name, incarnation, reason: reasonOf(hasRestarted, isElsewhere, hasExited) })
     if (isElsewhere || !(hasRestarted || hasExited)) this.#recordPossibleSplit(member)
     const mayReturn = isOnlyUnreachable && !hasExited
     this.#declare(mayReturn ? 'nodeUnreachable' : 'nodeDown', member)
+  }
+
+  /**
+   * A leader that suspects most voters is probably the one that is cut off. Its entries could be committed only once
+   * those voters are reachable again, and would then disconnect the clients of healthy nodes.
+   */
+  #isCutOff(): boolean {
+    if (this.#startsLineages()) return false // SPLIT-1 needs these entries.
+    const { node, detector } = this.#host
+    const voters = node.configuration.voters as readonly NodeId[]
+    return voters.filter((voter) => detector.isSuspected(voter)).length * 2 > voters.length
   }
 
   /** Whether the member belongs to a node group that is about to follow its first node into this lineage. */
