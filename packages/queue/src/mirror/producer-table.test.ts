@@ -18,14 +18,14 @@ describe('a producer', () => {
   })
 
   test('what lies before the oldest runs that are remembered is unknown (SEQUENCE-3)', () => {
-    const producer = taken(...Array.from({ length: 257 }, (_, i) => 1 + 2 * i))
+    const producer = taken(...Array.from({ length: 65 }, (_, i) => 1 + 2 * i))
     expect(producer.fateOf(1)).toBe('unknown')
     expect(producer.isInGap(1), 'it may have been accepted').toBe(false)
     expect(producer.fateOf(3)).toBe('taken')
     expect(producer.isInGap(4)).toBe(true)
   })
 
-  test('the log and a dormant queue keep 16 runs, and a sequence before them does not count as rejected', () => {
+  test('the log and a packed table keep 16 runs, and a sequence before them does not count as rejected', () => {
     const table = new ProducerTable(1)
     const producer = table.admit('hare', 1)
     for (let sequence = 1; sequence < 40; sequence += 2) producer.take(sequence, true)

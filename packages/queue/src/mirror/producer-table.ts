@@ -35,10 +35,11 @@ const NO_INHERITANCES: readonly Inheritance[] = []
 
 /**
  * Only rejected publishes cause gaps, and sequences before the oldest run become unknown (SEQUENCE-3). A queue at its
- * length limit can begin a run in every turn, and the runs must reach back to the oldest unanswered publish.
+ * length limit can begin a run in every turn, and the runs must reach back to the oldest unanswered publish. The
+ * mirrors receive all runs again after each skipped sequence, which rules out a far higher limit.
  */
-const RUNS_MAX = 256
-/** Every turn logs its producers' runs, and a dormant queue has answered all publishes, so both keep fewer. */
+const RUNS_MAX = 64
+/** Every turn logs its producers' runs, and a packed table has no unanswered publish, so both keep fewer. */
 const STORED_RUNS_MAX = 16
 
 type PackedRuns = readonly [highest: number, firsts: readonly number[], lasts: readonly number[]]
@@ -142,8 +143,8 @@ export class Producer {
   /** Whether the sequence is in a gap that the table still tracks. */
   isInGap(sequence: number): boolean {
     const { firsts } = this.#runs
-    // Runs from the log or from a dormant queue may have lost their predecessors at the lower limit.
-    const isTracked = firsts.length < STORED_RUNS_MAX || sequence > (firsts[0] as number) // There are runs.
+    // The log, a packed table and a leader of 0.7.0 drop the runs beyond `STORED_RUNS_MAX`.
+    const isTracked = firsts.length < STORED_RUNS_MAX || sequence > (firsts[0] as number) // `firsts` is not empty.
     return isTracked && this.fateOf(sequence) === 'unknown'
   }
 
