@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, utimesSync,
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { gunzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { config } from '../../../config/test-support/config-fixture.ts'
@@ -48,7 +49,7 @@ test.each([
   [2, { a: '7\n', 'a.0': '5\n6\n', 'a.1': '3\n4\n' }],
 ])('rotation by size keeps %i files', async (count, expected) => {
   const { log, files } = open('file.rotation.size = 4', `file.rotation.count = ${count}`)
-  for (const text of '1234567') log.info(text)
+  for (const digit of '1234567') log.info(digit)
   await expect.poll(files, WAIT).toEqual(expected)
 })
 
@@ -127,6 +128,18 @@ test('syslog over UDP has the facility, the severity and the identity', async ()
   openSyslog(server.address().port, 'facility = local0', 'identity = mq').write('event\n', 'warn')
   const [message] = await once(server, 'message')
   expect(String(message)).toMatch(/^<132>\w{3} [ \d]\d [\d:]{8} \S+ mq\[\d+\]: event$/)
+})
+
+test('syslog that ends before it has connected still sends its lines', async () => {
+  await using server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const output = openSyslog(server.address().port, 'transport = tcp')
+
+  output.write('last line', 'info')
+  output.end()
+
+  const [socket] = await once(server, 'connection')
+  expect(await text(socket)).toMatch(/last line$/)
 })
 
 test('syslog over TCP counts bytes, limits its buffer and reconnects', async () => {

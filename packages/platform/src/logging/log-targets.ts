@@ -55,7 +55,7 @@ export function openTargets(
     }
     if (output.kind === 'syslog') {
       const syslog = new SyslogOutput(output.server, report)
-      signal?.addEventListener('abort', () => syslog.close())
+      signal?.addEventListener('abort', () => syslog.end())
       return withFallback(syslog, report, fallBack)
     }
     const write = logThread().open(

@@ -30,6 +30,7 @@ export class SyslogOutput {
   #firstSentAtMs: number | undefined
   #disconnect: (() => void) | undefined
   #timer: NodeJS.Timeout | undefined
+  #isEnding = false
 
   constructor(config: SyslogConfig, onProblem: (error: unknown) => void) {
     this.#config = config
@@ -50,6 +51,13 @@ export class SyslogOutput {
     this.#waitingBytes += message.length
     this.#waiting.push(message)
     this.#flush()
+  }
+
+  /** Closes the connection once the waiting lines are sent. After a failure it does not reconnect. */
+  end(): void {
+    this.#isEnding = true
+    const awaitsReconnect = this.#disconnect === undefined
+    if (this.#waitingBytes === 0 || awaitsReconnect) this.close()
   }
 
   close(): void {
@@ -76,6 +84,7 @@ export class SyslogOutput {
       this.#firstSentAtMs ??= performance.now()
       this.#send(message, () => {
         this.#waitingBytes -= message.length
+        if (this.#isEnding) this.end()
       })
     }
   }
@@ -139,7 +148,7 @@ export class SyslogOutput {
 
   #failed(error: unknown): void {
     this.close()
-    this.#timer = setTimeout(() => this.#connect(), RECONNECT_MS).unref()
+    if (!this.#isEnding) this.#timer = setTimeout(() => this.#connect(), RECONNECT_MS).unref()
     this.#onProblem(error)
   }
 }
