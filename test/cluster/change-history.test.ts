@@ -212,6 +212,8 @@ describe('three nodes', () => {
     await ask('reader', 'DELETE', '/queues/invented/guarded')
     await ask('guest', 'PUT', '/exchanges/%2F/invalid', { durable: 'perhaps' })
     await ask('guest', 'PUT', '/permissions/%2F/reader', { configure: '(', write: '', read: '' })
+    const conflicting = { name: 'guarded', vhost: '/', durable: true, arguments: { 'x-max-length': 1 } }
+    await ask('guest', 'PUT', '/migration', { definitions: { queues: [conflicting] } })
     await ask('guest', 'PUT', '/vhosts/last', { default_queue_type: 'cat' })
 
     const refused = async () =>
@@ -232,6 +234,7 @@ describe('three nodes', () => {
         'reader delete queue null guarded notFound',
         'guest create exchange / invalid rejected',
         'guest set permission / reader invalidRegex',
+        'guest change cluster null  conflict',
         'guest create vhost null last rejected',
       ])
     expect(await changes(2, 'outcome=refused&user=reader&limit=1')).toMatchObject([

@@ -215,10 +215,14 @@ export class Api {
 
     const client = `${request.method} ${PREFIX}${endpoint.route}`
     return actAs(actorOf({ user: caller.user.name, protocol: 'http', address: caller.peerHost, client }), async () => {
+      const route = `${request.method} ${endpoint.route}`
       try {
-        return await this.#serve(endpoint, url, asked)
+        const reply = await this.#serve(endpoint, url, asked)
+        // A migration with obstacles is refused with its plan as the body.
+        if (reply.kind === 'json' && reply.status === 409) recordRefusedChange(asked, route, new HttpError(409))
+        return reply
       } catch (error) {
-        recordRefusedChange(asked, `${request.method} ${endpoint.route}`, error)
+        recordRefusedChange(asked, route, error)
         throw error
       }
     })

@@ -23,7 +23,7 @@ const VHOST = { action: 'change', kind: 'vhost', isGlobal: true } as const
 const CLUSTER = { action: 'change', kind: 'cluster', isGlobal: true } as const
 const MUTE = { action: 'set', kind: 'parameter', detail: 'muted finding', name: '', isGlobal: true } as const
 
-/** The commands of actions whose success has an entry in the history, by the name in the request. */
+/** The commands whose success has an entry in the history, by the name in the request. */
 export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
   delete_queue: { action: 'delete', kind: 'queue' },
   purge_queue: { action: 'purge', kind: 'queue' },

@@ -25,6 +25,7 @@ import {
   textOption,
 } from '../../adapter/command.ts'
 import { badArgument, refused, usage } from '../../adapter/failures.ts'
+import { recordRefusedChange } from '../../adapter/refused-changes.ts'
 
 /** The argument is the name of ctl's file, for the audit log. */
 export const BACKUP_COMMANDS: ControlCommandTable = {
@@ -119,6 +120,7 @@ async function restore(context: AppContext): Promise<ControlReply> {
   })
   if (!outcome.ok) {
     log.warn('restore failed', { isDryRun, reason: outcome.error })
+    if (hasBegun && !isDryRun) recordRefusedChange(context, 'outcomeUnknown') // Some messages may be restored.
     const advice =
       hasBegun && !isDryRun ? '\nRun the same command again to continue. It skips the restored messages.' : ''
     return refused(`the restore ${isDryRun ? 'would fail' : 'failed'}: ${outcome.error}${advice}`)

@@ -83,7 +83,7 @@ async function migrate(context: AppContext): Promise<ControlReply> {
   return done(accepted(outcome))
 }
 
-/** The other steps only read, so their failures get no entry in the history. */
+/** The steps plan, status and verify only read, so their failures get no entry in the history. */
 function isChange({ request }: AppContext): boolean {
   return ['start', 'back', 'finish'].includes(request.arguments[0] ?? '')
 }
