@@ -16,6 +16,8 @@ const RECONNECT_MS = 1000
 const CONNECT_TIMEOUT_MS = 10_000
 /** A host that refuses a datagram reports that within this time. */
 const REFUSAL_MS = 1000
+/** A pending write keeps the process alive, so a server that does not read must not delay its end for long. */
+const END_MS_MAX = 2_000
 
 export class SyslogOutput {
   readonly #config: SyslogConfig
@@ -53,11 +55,12 @@ export class SyslogOutput {
     this.#flush()
   }
 
-  /** Closes the connection once the waiting lines are sent. After a failure it does not reconnect. */
+  /** Closes the connection once the waiting lines are sent, or after `END_MS_MAX`. It does not reconnect any more. */
   end(): void {
     this.#isEnding = true
     const awaitsReconnect = this.#disconnect === undefined
     if (this.#waitingBytes === 0 || awaitsReconnect) this.close()
+    else setTimeout(() => this.close(), END_MS_MAX).unref()
   }
 
   close(): void {
@@ -84,7 +87,7 @@ export class SyslogOutput {
       this.#firstSentAtMs ??= performance.now()
       this.#send(message, () => {
         this.#waitingBytes -= message.length
-        if (this.#isEnding) this.end()
+        if (this.#isEnding && this.#waitingBytes === 0) this.close()
       })
     }
   }
