@@ -285,6 +285,14 @@ test('a killed node fails a backup clearly, and a restore completes without dupl
   expect(await countOf(first, 'bulk')).toBe(BULK.length)
   const restored = await consume(await channelTo(first), 'bulk', BULK.length)
   expect(restored.every(({ content }, at) => content.equals(BULK[at]))).toBe(true)
+
+  // A restore that fails halfway has changed the cluster, so the history must not call it refused.
+  await first.mustCtl('delete_queue', 'bulk')
+  const truncated = first.spawnCtl('restore', '-')
+  truncated.stdin.end(bytes.subarray(0, bytes.length / 2))
+  expect(await text(truncated.stderr)).toContain('is truncated')
+  const unknown = () => first.mustCtl('-s', 'list_changes', '--outcome', 'unknown', 'detail')
+  await expect.poll(unknown, { timeout: 30_000 }).toContain('restore of a backup')
 })
 
 test('a backup that skips a queue says so in its exit code and in the file', async () => {
