@@ -36,7 +36,7 @@ const NO_INHERITANCES: readonly Inheritance[] = []
 /**
  * Only rejected publishes cause gaps, and sequences before the oldest run become unknown (SEQUENCE-3). A queue at its
  * length limit can begin a run in every turn, and the runs must reach back to the oldest unanswered publish. The
- * mirrors receive all runs again after each skipped sequence, which rules out a far higher limit.
+ * mirrors receive all runs again after a duplicate or filtered publish, which rules out a far higher limit.
  */
 const RUNS_MAX = 64
 /** Every turn logs its producers' runs, and a packed table has no unanswered publish, so both keep fewer. */
