@@ -16,7 +16,7 @@ const RECONNECT_MS = 1000
 const CONNECT_TIMEOUT_MS = 10_000
 /** A host that refuses a datagram reports that within this time. */
 const REFUSAL_MS = 1000
-/** A pending write keeps the process alive, so a server that does not read must not delay its end for long. */
+/** A pending write keeps the process alive, so a server that has stopped reading delays the exit by this long. */
 const END_MS_MAX = 2_000
 
 export class SyslogOutput {
