@@ -1,5 +1,5 @@
 /** Checks from outside that in-sync replicas hold every owed message, and that an index identifies one message. */
-import type { LocalHandle } from '@warren/broker'
+import { type LocalHandle, NOTES } from '@warren/broker'
 import { type LogIndex, type NodeId, type Position, present, type QueueUid } from '@warren/kernel'
 import { baseIndexOf, type Metadata, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
@@ -151,7 +151,8 @@ export class MirrorChecker {
     const position = (queue.queue ?? queue.dormant)?.positionOf(index as LogIndex)
     if (position === undefined || node.host === undefined) return
     const copy = this.observe(node, node.host.messageLog, queue, index, position)
-    if (copy !== undefined && !isDeadLetter(copy)) this.#checkOrder(node.id, queue, copy)
+    const isRepetition = this.#ledger.queue(queue.uid).restoredRepetitions.has(index)
+    if (copy !== undefined && !isDeadLetter(copy) && !isRepetition) this.#checkOrder(node.id, queue, copy)
   }
 
   /** Whether that leader was seen to have the message. */
@@ -187,7 +188,9 @@ export class MirrorChecker {
       if (entry.isConfirmed && isLeading && isNew && !entry.isExcused) {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} at ${index} after it was confirmed`)
       }
-      if (before !== index) {
+      const isRestored = queue.queue?.notes.get(NOTES.siteChange) !== undefined
+      if (isRestored && !isNew && entry.indexes.some((other) => other > index)) known.restoredRepetitions.add(index)
+      if (before !== index && !known.restoredRepetitions.has(Math.min(before, index))) {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} twice, at ${before} and ${index}`)
       }
     }

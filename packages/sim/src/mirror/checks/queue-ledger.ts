@@ -81,6 +81,11 @@ export class QueueLedger {
   readonly owed = new Map<string, Entry>()
   /** The endings of messages that must not come back, by index. */
   readonly ends = new Map<number, End>()
+  /**
+   * RESORT-3. A restore after a log loss can bring back a former leader's copy of a publish that its successor has
+   * stored again. These are the indexes of such copies.
+   */
+  readonly restoredRepetitions = new Set<number>()
   /** Members of the sync set that have kept their memory since they joined it. */
   readonly intact = new Map<NodeId, number>()
   isDeleted = false

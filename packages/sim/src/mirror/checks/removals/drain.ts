@@ -146,7 +146,9 @@ export class Drain {
         const { index, source, contentStart, contentEnd } = result.value
         const copy = copyOf(source, contentStart, contentEnd)
         const entry = ledger.observed(queue.uid, index, copy)
-        const ends = (isDeadLetter(copy) ? [index] : entry.indexes).map((each) => queue.ends.get(each))
+        const isRepetition = queue.restoredRepetitions.has(index)
+        const originals = entry.indexes.filter((each) => !queue.restoredRepetitions.has(each))
+        const ends = (isDeadLetter(copy) || isRepetition ? [index] : originals).map((each) => queue.ends.get(each))
         const end = ends.find((each) => each !== undefined)
         if (end !== undefined) world.fail(`${copy} is in queue ${queue.name} again, ${end.ending} at ${end.atMs} ms`)
         const level = levelOf(handleOf(local), entry)
@@ -162,10 +164,11 @@ export class Drain {
           lastLevel = level
           last = index
         }
+        entry.isAcknowledged = true
+        if (isRepetition) return
         if (found.has(copy) && !isDeadLetter(copy)) world.fail(`queue ${queue.name} has ${copy} twice`)
         found.add(copy)
         if (!isDeadLetter(copy) && !isBack && !isAhead) order.check(copy, level)
-        entry.isAcknowledged = true
       })
     }
   }
