@@ -1,7 +1,7 @@
 /** Checks from outside that in-sync replicas hold every owed message, and that an index identifies one message. */
 import { type LocalHandle, NOTES } from '@warren/broker'
 import { type LogIndex, type NodeId, type Position, present, type QueueUid } from '@warren/kernel'
-import { baseIndexOf, type Metadata, type QueueRecord } from '@warren/model'
+import { baseIndexOf, epochOfIndex, type Metadata, type QueueRecord } from '@warren/model'
 import type { MessageLog } from '@warren/storage'
 import type { SimNode } from '../../cluster/sim-node.ts'
 import type { World } from '../../world/world.ts'
@@ -188,7 +188,8 @@ export class MirrorChecker {
       if (entry.isConfirmed && isLeading && isNew && !entry.isExcused) {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} at ${index} after it was confirmed`)
       }
-      const isRestored = queue.queue?.notes.get(NOTES.siteChange) !== undefined
+      const [, , firstEpoch = 0] = queue.queue?.notes.get(NOTES.siteChange)?.split(' ').map(Number) ?? []
+      const isRestored = epochOfIndex(queue.record, index) < firstEpoch
       if (isRestored && !isNew && entry.indexes.some((other) => other > index)) known.restoredRepetitions.add(index)
       if (before !== index && !known.restoredRepetitions.has(Math.min(before, index))) {
         this.#world.fail(`${node} has taken ${copy} into queue ${queue.uid} twice, at ${before} and ${index}`)

@@ -3,6 +3,7 @@
  *
  * RESORT-3 The queue gets every message that this node or a standby replica has, under its old index, and so in its old
  * order. It gets the notes of the replica that has followed it furthest, but never of one that a rebalance still fills.
+ * A publish that a former leader and its successor have stored under different indexes can be restored twice.
  * RESORT-13 It gets no message that a former mirror without holes has settled, even if this node still has the message.
  * RESORT-4 Every message counts as delivered. Only a promoted queue claims a promoted index: the highest of its replicas.
  */
