@@ -252,3 +252,25 @@ test.each([
 
   expect(renewed).toEqual(expected)
 })
+
+test('a damaged message does not block the dead letters of a deleted queue', async () => {
+  const cluster = await QueueCluster.paging('a')
+  const toTarget = { 'x-dead-letter-exchange': '', 'x-dead-letter-routing-key': 'target' }
+  const uid = await cluster.declare('q', 'a', { arguments: toTarget })
+  const target = await cluster.declare('target', 'a')
+  const queue = cluster.handle('a', uid)
+  const rejecting = new TestSink()
+  consume(queue, rejecting)
+  for (const name of names) cluster.publish('a', [queue], name, { persistent: true, bytes: 100 })
+  await pass(cluster, 5)
+  for (const i of [20, 21]) damage(cluster, 'a', i)
+
+  // The damage is found only after the deletion.
+  for (const index of rejecting.indexes) queue.settle(index, 'discard')
+  cluster.shared.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q', force: true })
+  const sink = new TestSink()
+  consume(cluster.handle('a', target), sink)
+  await pass(cluster, 5)
+
+  expect(sink.seen).toEqual(allBut(20, 21))
+})

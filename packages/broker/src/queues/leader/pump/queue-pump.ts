@@ -7,7 +7,7 @@
  * (`DeliveryNotes`), and paged-out content (`ContentFetcher`). `afterDeliveries` waits for all of them.
  */
 
-import { type LogIndex, UNITS_PER_MS } from '@warren/kernel'
+import { type LogIndex, type Position, UNITS_PER_MS } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { QueueConsumer, QueueMachine } from '@warren/queue'
 import type { Content } from '../../../dead-letters/dead-letter.ts'
@@ -354,7 +354,17 @@ export class QueuePump implements TurnMember {
   }
 
   #writeDeadLetters(): void {
+    if (this.isDeleted) this.#loseDamagedDeadLetter()
     this.#openDeadLetters()?.write()
+  }
+
+  /** A deleted queue has no replicas to repair a message from, and a damaged one would block those behind it. */
+  #loseDamagedDeadLetter(): void {
+    const { endings } = this.#machine
+    const first = endings.waitingAt(0)
+    if (first === undefined || !endings.table.find(first)) return
+    if (this.#dependencies.messageLog.damage.has(endings.table.takenPosition as Position))
+      this.#machine.lose(first as LogIndex)
   }
 
   #openDeadLetters(): DeadLetterWriter | undefined {
