@@ -51,6 +51,10 @@ describe('a running member', () => {
     expect(node.commands).toMatchObject([{ kind: 'nodeUnreachable', node: 'c' }])
   })
 
+  test('is not declared unreachable by the other of two voters', () => {
+    expect(leading(voters('ab', 'c'), { peers: { b: DOWN } }).node.commands).toEqual([])
+  })
+
   test('is declared down in one stage while older versions may be members', () => {
     expect(leading(NO_FLAGS, { peers: { c: DOWN } }).node.commands).toEqual([
       { kind: 'nodeDown', node: 'c', incarnation: 1 },

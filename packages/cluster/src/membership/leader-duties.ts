@@ -217,14 +217,14 @@ export class LeaderDuties {
   }
 
   /**
-   * A leader that suspects most voters is probably the one that is cut off. Its entries could be committed only once
-   * those voters are reachable again, and would then disconnect the clients of healthy nodes.
+   * A leader that suspects half of the voters or more may be the one that is cut off. Its entries could be committed
+   * only once some of them are reachable again, and would then disconnect the clients of healthy nodes.
    */
   #isCutOff(): boolean {
     if (this.#startsLineages()) return false // SPLIT-1 needs these entries.
     const { node, detector } = this.#host
     const voters = node.configuration.voters as readonly NodeId[]
-    return voters.filter((voter) => detector.isSuspected(voter)).length * 2 > voters.length
+    return voters.filter((voter) => detector.isSuspected(voter)).length * 2 >= voters.length
   }
 
   /** Whether the member belongs to a node group that is about to follow its first node into this lineage. */
