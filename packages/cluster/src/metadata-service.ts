@@ -454,6 +454,10 @@ export class MetadataService implements MetadataAccess {
     return this.#watch.detector.isGone(node, this.current.member(node)?.incarnation ?? 0)
   }
 
+  awaitsFirstHeartbeat(node: NodeId): boolean {
+    return this.#watch.detector.awaitsFirstHeartbeat(node)
+  }
+
   isStalled(node: NodeId): boolean {
     return this.#watch.detector.isStalled(node)
   }

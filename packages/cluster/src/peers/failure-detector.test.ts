@@ -24,6 +24,20 @@ test('a peer that is never heard is suspected after the grace time', () => {
   expect(detector.isSuspected(hare)).toBe(true)
 })
 
+test.each([
+  ['it has arrived', { kind: 'heartbeat', from: hare, incarnation: 1 }, 10],
+  ['the peer has refused a connection', { kind: 'refused', node: hare }, 10],
+  ['it is overdue', { kind: 'tick' }, 110],
+])('the first heartbeat of a peer is awaited until %s', (_, input, nowMs) => {
+  const detector = watching()
+  tickUntil(detector, 0, nowMs - 10)
+  expect(detector.awaitsFirstHeartbeat(hare)).toBe(true)
+
+  detector.step(input, nowMs)
+
+  expect(detector.awaitsFirstHeartbeat(hare)).toBe(false)
+})
+
 test('a silent peer is suspected once, and up again with its next heartbeat', () => {
   const detector = watching()
   expect(detector.step({ kind: 'heartbeat', from: hare, incarnation: 2 }, 10)).toEqual([

@@ -130,6 +130,12 @@ export class FailureDetector {
     return this.#peers.get(node)?.isRefusing === true
   }
 
+  /** Whether the peer's first heartbeat may be in transit: it is not overdue, and no connection was refused. */
+  awaitsFirstHeartbeat(node: NodeId): boolean {
+    const peer = this.#peers.get(node)
+    return peer?.state === 'unheard' && !peer.isRefusing
+  }
+
   hasHeartbeatSince(node: NodeId, sinceMs: number): boolean {
     return (this.#peers.get(node)?.lastHeartbeatMs ?? Number.NEGATIVE_INFINITY) >= sinceMs
   }

@@ -3,6 +3,7 @@ import { ManualTime } from '@warren/fakes'
 import { SILENT_LOG } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { openFence } from './partition-handler.ts'
+import { isLinked } from './start-order.ts'
 
 test.each([
   ['have reopened', 200, 200],
@@ -29,4 +30,20 @@ test.each([
   }
 
   expect(waitedMs).toBe(expectedMs)
+})
+
+test.each([
+  ['is reachable', { isReachable: true }, false],
+  ['may send its first heartbeat yet', { isAwaited: true }, false],
+  ['is unreachable', {}, true],
+  ['has stopped', { isAwaited: true, running: false }, true],
+])('the closed link to a node that %s', (_, { isReachable = false, isAwaited = false, running = true }, expected) => {
+  const service = {
+    reachable: () => isReachable,
+    awaitsFirstHeartbeat: () => isAwaited,
+    current: { members: () => [{ id: 'b', running }] },
+  }
+  const directory = { nodeId: 'a', links: new Map([['b', { client: { isOpen: false } }]]) }
+
+  expect(isLinked(service, { directory }), 'the node need not wait').toBe(expected)
 })

@@ -518,10 +518,12 @@ async function settled(service: MetadataService, broker: Broker, options: CoreOp
   }
 }
 
-/** Whether the links to all running and reachable nodes are open. */
-function isLinked(service: MetadataService, { directory }: Broker): boolean {
+/** Whether the links to all running nodes are open, apart from those that are known to be unreachable. */
+export function isLinked(service: MetadataService, { directory }: Broker): boolean {
+  // A start can end before the first heartbeat of a distant node has arrived.
+  const mayRespond = (id: NodeId): boolean => service.reachable(id) || service.awaitsFirstHeartbeat(id)
   const isUnlinked = ({ id, running }: MemberRecord): boolean =>
-    id !== directory.nodeId && running && service.reachable(id) && !directory.links.get(id).client.isOpen
+    id !== directory.nodeId && running && mayRespond(id) && !directory.links.get(id).client.isOpen
   return ![...service.current.members()].some(isUnlinked)
 }
 
