@@ -42,6 +42,39 @@ test.each([{}, { _comment: 'none yet' }, { rabbit_version: '4.2.5' }, { explanat
   },
 )
 
+describe("the exchange of a federation link in RabbitMQ's export", () => {
+  const name = 'federation: x -> downstream:/:x B'
+  const linkBindings = [
+    { vhost: 'shop', source: 'x', destination: name, destination_type: 'exchange' },
+    { ...BINDING, source: name },
+  ]
+  const document = { ...FILE, rabbit_version: '4.2.5', bindings: [...linkBindings, BINDING] }
+
+  test.each([
+    ['the HTTP API', [{ vhost: 'shop', name, type: 'x-federation-upstream' }]],
+    ['rabbitmqctl', []],
+  ])('by %s is skipped with its bindings', async (_, exchanges) => {
+    const cluster = new OperatorCluster('a')
+
+    const warnings = await cluster.result(importDocument, {
+      document: { ...document, exchanges: [EXCHANGE, ...exchanges] },
+    })
+
+    expect(warnings).toEqual([expect.stringContaining(`skipped, with their bindings: '${name}'`)])
+    expect(cluster.metadata.exchange('shop', name)).toBeUndefined()
+    expect((await cluster.result(compareDocument, { document: FILE })).totals.create, 'other objects').toBe(0)
+  })
+
+  test('is imported from an export of Warren, on which it is a fanout exchange', async () => {
+    const cluster = new OperatorCluster('a')
+    const exchanges = [EXCHANGE, { ...EXCHANGE, name }]
+
+    await cluster.result(importDocument, { document: { ...document, product_name: 'Warren', exchanges } })
+
+    expect(cluster.metadata.exchange('shop', name)).toBeDefined()
+  })
+})
+
 test('a file may bind objects that exist already', async () => {
   const cluster = new OperatorCluster('a')
   await cluster.result(importDocument, { document: { ...FILE, bindings: [] } })

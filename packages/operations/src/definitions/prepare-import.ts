@@ -43,6 +43,8 @@ const ORIGIN_FIELD =
 /** Errors and warnings name at most this many vhosts or fields. */
 const NAMES_MAX = 5
 const NAME_LENGTH_MAX = 255
+/** The internal exchanges that a federation link creates on its upstream. rabbitmqctl exports only their bindings. */
+const LINK_EXCHANGE = /^federation: (?=.* -> ).* [AB]$/s
 
 /** Fails with the reason if the file has no definitions, or none for the vhost of the import. */
 export function prepareImport(
@@ -69,6 +71,7 @@ export function prepareImport(
     })
     sections.set(section, items)
   }
+  if (version !== undefined) warnings.push(...skipLinkExchanges(sections))
   if (isByRabbitmqctl(document)) {
     // rabbitmqctl writes an object as a list of pairs. In any other file, such a list is meant as one.
     const withValue = (item: JsonObject) =>
@@ -82,6 +85,31 @@ export function prepareImport(
     predatesStrictPriorities: predatesStrictPriorities(document),
   }
   return ok({ sections, misspelling, options: { ...options, ...origin }, warnings })
+}
+
+/** Removes the exchanges of federation links, whose type Warren lacks, and their bindings. Returns the warnings. */
+function skipLinkExchanges(sections: Map<Section, readonly JsonObject[]>): readonly string[] {
+  const skipped = new Set<string>()
+  const skip = (section: Section, exchangesOf: (item: JsonObject) => readonly (Json | undefined)[]): void => {
+    const kept: JsonObject[] = []
+    for (const item of sections.get(section) ?? []) {
+      const name = exchangesOf(item).find(isLinkExchange)
+      if (name === undefined) kept.push(item)
+      else skipped.add(name)
+    }
+    sections.set(section, kept)
+  }
+  skip('exchanges', ({ name }) => [name])
+  skip('bindings', ({ source, destination, destination_type: type }) =>
+    type === 'exchange' ? [source, destination] : [source])
+  if (skipped.size === 0) return []
+  return [
+    `the internal exchanges of federation links are skipped, with their bindings: ${listed([...skipped])}. Each link creates its own when it connects, and receives no earlier message`,
+  ]
+}
+
+function isLinkExchange(name: Json | undefined): name is string {
+  return typeof name === 'string' && LINK_EXCHANGE.test(name)
 }
 
 /** A misspelt field or section is often the cause of an error elsewhere. */
