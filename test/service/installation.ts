@@ -124,7 +124,9 @@ async function checkTheCheck(machine: Machine): Promise<void> {
   assert.match(await withLine('heartbeat = $(BEAT)'), /as the user warren.*The check passed/s)
   await machine.run('ctl ping')
   await setDropIn(machine, 'Environment=WARREN_DATA_DIR=/srv/data')
-  await assert.rejects(machine.run('warren --check'), /ReadWritePaths=\/srv\/data/)
+  await assert.rejects(machine.run('warren --check'), /create this one.*ReadWritePaths=\/srv\/data/)
+  await setDropIn(machine, 'ReadWritePaths=/srv/data')
+  await assert.rejects(machine.run('warren --check'), /ended with 78.*ReadWritePaths, but does not exist/s)
   await setDropIn(machine, '')
 
   const asApplication = (command: string): Promise<string> =>

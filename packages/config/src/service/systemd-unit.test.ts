@@ -66,6 +66,11 @@ test('the sandbox is not evaluated if the unit has mounts of its own', () => {
   expect(parse([...lines, 'BindPaths=/a:/b'])).toMatchObject({ hiddenDirectories: [], writablePaths: undefined })
 })
 
+test('a writable path must exist, unless it is optional or systemd creates it', () => {
+  const lines = ['StateDirectory=warren', 'ReadWritePaths=/srv/log -/srv/data /var/lib/warren/']
+  expect(parse(lines).requiredPaths).toEqual(['/srv/log'])
+})
+
 test('credentials that systemctl cannot print are read from the unit and its drop-ins', () => {
   const lines = ['Id=warren@a.service', 'FragmentPath=/unit', 'DropInPaths=/drop-in', 'LoadCredential=[unprintable]']
   const { credentials, environment } = parse(lines, {

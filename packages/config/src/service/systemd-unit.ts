@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { fail, ok, type Result } from '@warren/kernel'
 import { type FileSources, matchingFiles } from '../file/config-files.ts'
 import { FILES, type FileSystem, isAbsent } from '../file/file-system.ts'
@@ -30,6 +30,8 @@ export interface Unit {
   readonly hiddenDirectories: readonly string[]
   /** Undefined if the sandbox does not restrict writing, or in a way that is not evaluated here. */
   readonly writablePaths: readonly string[] | undefined
+  /** The entries of `ReadWritePaths` without which systemd cannot start the unit, and which it does not create. */
+  readonly requiredPaths: readonly string[]
   readonly bindMounts: readonly BindMount[]
   /** Their directory is the variable `CREDENTIALS_DIRECTORY`. */
   readonly credentials: readonly Credential[]
@@ -71,6 +73,7 @@ export function shippedUnit(root: string): Unit {
     groups: [SERVICE_USER],
     hiddenDirectories: [],
     writablePaths: undefined,
+    requiredPaths: [],
     bindMounts: [],
     credentials: [],
     problems: [],
@@ -121,8 +124,12 @@ export function parseUnit(
   const hasMounts = MOUNTS.some((key) => one(key) !== '')
   const temporary = ['', 'no'].includes(one('PrivateTmp')) ? [] : TEMPORARY_DIRECTORIES
   const homes = ['yes', 'tmpfs'].includes(one('ProtectHome')) ? HOME_DIRECTORIES : []
+  const created = Object.entries(OWN_DIRECTORIES).flatMap(([key, parent]) =>
+    words(key).map((name) => join(parent, name)),
+  )
+  const required = words('ReadWritePaths').filter((path) => path.startsWith('/') && !created.includes(resolve(path)))
   const writable = [
-    ...Object.entries(OWN_DIRECTORIES).flatMap(([key, parent]) => words(key).map((name) => join(parent, name))),
+    ...created,
     ...words('ReadWritePaths').map((path) => path.replace(/^[-+]+/, '')),
     ...temporary,
     '/dev',
@@ -136,6 +143,7 @@ export function parseUnit(
     groups: [one('Group') || user, ...words('SupplementaryGroups')],
     hiddenDirectories: hasMounts ? [] : [...homes, ...temporary],
     writablePaths: hasMounts || given.isUpgrade || one('ProtectSystem') !== 'strict' ? undefined : writable,
+    requiredPaths: hasMounts ? [] : required,
     bindMounts: [...words('BindPaths'), ...words('BindReadOnlyPaths')].map(parseBindMount),
     credentials,
     problems,

@@ -53,6 +53,10 @@ test('a key that differs from RabbitMQ is named, and is not a warning', async ()
   expect(await check('net_ticktime = 60', {}, ['--check', '--fail-on-warnings'])).toEqual({ exitCode: 0, text })
 })
 
+test("the node's name is shown, because a copied file may have that of another machine", async () => {
+  expect((await check('', {}, ['--check', '--name', 'rabbit@old-1'])).text).toContain('Node name: rabbit@old-1')
+})
+
 test('control characters in names do not reach the terminal', async () => {
   const { text } = await check('', { bindings: [{ ...BINDING, destination: 'q\u001b[2J\u009b' }] })
   expect(text).toContain("no queue 'q\\u001b[2J\\u009b'")

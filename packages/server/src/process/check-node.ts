@@ -49,6 +49,7 @@ export async function checkNode(
   for (const problem of service.problems) output.error(`warren: ${problem}`)
   if (config.formation === undefined && config.formationRefusal !== undefined)
     warn(`a node without data will not start: ${config.formationRefusal}`)
+  output.log(`Node name: ${config.nodeName}`)
   output.log(`Configuration files: ${config.configFiles.join(', ') || '(none)'}`)
   for (const notice of config.notices) output.log(`Changed default: ${notice}`)
   for (const difference of request.differences) output.log(`Differs from RabbitMQ: ${difference}`)

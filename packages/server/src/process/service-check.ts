@@ -116,6 +116,9 @@ export function serviceProblems(config: Config, unit: Unit, readFiles: Iterable<
   return [
     ...hidden.map((file) => `${file} is hidden by the service's sandbox. Move the file to /etc/warren`),
     ...[dataDirectory, ...sockets].flatMap((directory) => writeProblem(directory, unit) ?? []),
+    ...unit.requiredPaths
+      .filter(isMissing)
+      .map((path) => `${path} is in the service's ReadWritePaths, but does not exist. Create it, or remove that entry`),
     ...nameProblems(config),
   ]
 }
@@ -127,15 +130,28 @@ export function logWarnings({ logOutputs }: Config, unit: Unit): readonly string
 }
 
 function writeProblem(directory: string, { writablePaths, user }: Unit): string | undefined {
-  if (writablePaths?.some((parent) => isWithin(directory, parent)) === false)
-    return `${directory} is read-only in the service's sandbox. Add ReadWritePaths=${directory} with "systemctl edit warren"`
+  if (writablePaths?.some((parent) => isWithin(directory, parent)) === false) {
+    const advice = `add ReadWritePaths=${directory} with "systemctl edit warren"`
+    return isMissing(directory)
+      ? `${directory} does not exist, and the service's sandbox cannot create it. Use a directory in /var/lib/warren or /var/log/warren, or create this one for the user ${user} and ${advice}`
+      : `${directory} is read-only in the service's sandbox: ${advice}`
+  }
   try {
     accessSync(directory, constants.W_OK)
     return undefined
   } catch (error) {
     // systemd or the node creates a missing directory.
-    const isMissing = Error.isError(error) && 'code' in error && error.code === 'ENOENT'
-    return isMissing ? undefined : `the user ${user} cannot write to ${directory}: ${errorMessage(error)}`
+    return isMissing(directory) ? undefined : `the user ${user} cannot write to ${directory}: ${errorMessage(error)}`
+  }
+}
+
+/** False for a path that the service's user is only not permitted to reach. */
+function isMissing(path: string): boolean {
+  try {
+    accessSync(path)
+    return false
+  } catch (error) {
+    return Error.isError(error) && 'code' in error && error.code === 'ENOENT'
   }
 }
 
