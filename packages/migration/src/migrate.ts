@@ -23,7 +23,8 @@ import {
   shownWarning,
 } from './migration-plan.ts'
 import { migrationStatus } from './migration-status.ts'
-import { type ApiAddress, RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
+import type { ApiAddress } from './rabbitmq/api-address.ts'
+import { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
 import {
   isMigrationObject,
   keyOf,

@@ -16,13 +16,13 @@ import {
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
 import { amqp10Warnings, bothSidesWarnings, protocolWarnings } from './protocol-warnings.ts'
-import {
-  parseApiAddress,
-  type RabbitmqApi,
-  type RabbitmqConsumer,
-  type RabbitmqOverview,
-  type RabbitmqQueue,
-  type SourceState,
+import { parseApiAddress } from './rabbitmq/api-address.ts'
+import type {
+  RabbitmqApi,
+  RabbitmqConsumer,
+  RabbitmqOverview,
+  RabbitmqQueue,
+  SourceState,
 } from './rabbitmq/rabbitmq-api.ts'
 import { isRelease4, limitsOnlyQuorumConsumers } from './rabbitmq/release.ts'
 import {

@@ -88,6 +88,8 @@ export type MigrationStatus = Direction & {
 
 const NAMES_SHOWN = 5
 const SHOVEL_CLIENT = `Shovel ${shovelName('')}`
+/** The operator has to delete or move these clients, so they are listed by their names. */
+const LINK_CLIENT = /^(?:Shovel|Federation link) /
 
 /** The migration in progress. */
 export function migrationAt({
@@ -258,7 +260,8 @@ async function clientsOn(
   for (const { user, host, vhost, name } of found.value) {
     // A connection without a vhost may be a health probe, or one of the migration's own that has no name yet.
     if (vhost === '' || name.startsWith(SHOVEL_CLIENT)) continue
-    const client = `${user} from ${host}`
+    const who = LINK_CLIENT.test(name) ? name : user
+    const client = host === '' ? who : `${who} from ${host}`
     counts[client] = (counts[client] ?? 0) + 1
   }
   return ok(counts)

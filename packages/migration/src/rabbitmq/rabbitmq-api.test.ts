@@ -19,15 +19,15 @@ beforeAll(() => {
 })
 
 /** Fetches the definitions from an HTTPS server with this certificate, and records the credentials that it received. */
-async function fetchDefinitions(certificate: string, key: string) {
+async function fetchDefinitions(certificate: string, key: string, query = '', options = {}) {
   const logins: (string | undefined)[] = []
-  const server = createServer({ cert: pem(certificate), key: pem(key) }, (request, response) => {
+  const server = createServer({ cert: pem(certificate), key: pem(key), ...options }, (request, response) => {
     logins.push(request.headers.authorization)
     response.end('{"queues":[]}')
   })
   onTestFinished(() => void server.close())
   await once(server.listen(0, '127.0.0.1'), 'listening')
-  const broker = RabbitmqApi.at(`https://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const broker = RabbitmqApi.at(`https://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}${query}`)
   return { definitions: broker.ok ? await broker.value.definitions() : broker, logins }
 }
 
@@ -47,6 +47,35 @@ test.each([
     definitions: { ok: false, error: expect.stringContaining(reason) },
     logins: [],
   })
+})
+
+test('cacertfile in the address sets the trusted CA', async () => {
+  const query = `?cacertfile=${pemFile('other-ca')}`
+  expect((await fetchDefinitions('other', 'other-key')).definitions.error).toContain('cacertfile=FILE')
+  expect((await fetchDefinitions('other', 'other-key', query)).definitions.ok).toBe(true)
+  expect((await fetchDefinitions('node', 'node-key', query)).logins, "the system's CA is replaced").toEqual([])
+})
+
+test('certfile and keyfile in the address set the client certificate', async () => {
+  const demand = { requestCert: true, ca: pem('ca') }
+  const query = `?certfile=${pemFile('node')}&keyfile=${pemFile('node-key')}`
+  expect((await fetchDefinitions('node', 'node-key', '', demand)).definitions.error).toContain('certfile=FILE&keyfile')
+  expect((await fetchDefinitions('node', 'node-key', query, demand)).definitions.ok).toBe(true)
+})
+
+test('a missing TLS file is named', () => {
+  expect(RabbitmqApi.at('https://127.0.0.1?cacertfile=/absent.pem').error).toContain('/absent.pem')
+})
+
+test('the stored offsets of a stream need a plugin, which the error names', async () => {
+  const server = createHttpServer((_, response) => response.writeHead(404).end())
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const broker = RabbitmqApi.at(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).value
+
+  expect((await broker.tracking({ vhost: '/', name: 's' })).error).toBe(
+    'cannot read the stored offsets: run rabbitmq-plugins enable rabbitmq_stream_management on RabbitMQ',
+  )
 })
 
 /** Imports definitions through a redirect with this status, and records the methods that reached its target. */

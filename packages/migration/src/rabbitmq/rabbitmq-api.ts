@@ -3,9 +3,10 @@
 import { errorMessage, fail, ok, parseTrustedJson, type Result, stringifyJson } from '@warren/kernel'
 import type { Json } from '@warren/model'
 import { isJsonObject, type JsonObject } from '@warren/operations'
-import { HttpClient, HttpClientError, NETWORK_ERRORS } from '@warren/platform'
+import { HttpClient, HttpClientError, NETWORK_ERRORS, withAddressAdvice } from '@warren/platform'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { StreamPorts } from '../state/migration-record.ts'
+import { type ApiAddress, parseApiAddress } from './api-address.ts'
 import { isRelease4 } from './release.ts'
 
 export interface RabbitmqQueue extends NamedQueue {
@@ -72,6 +73,7 @@ export interface RabbitmqOverview {
 }
 
 const NOT_FOUND = 'HTTP API not found: enable the plugin rabbitmq_management'
+const NO_STREAM_API = 'run rabbitmq-plugins enable rabbitmq_stream_management on RabbitMQ'
 const ANSWER_MS = 30_000
 /** Enough for about 100,000 queues. */
 const ANSWER_BYTES_MAX = 256 * 1024 ** 2
@@ -88,21 +90,24 @@ export type ListedConnection = Readonly<Record<'user' | 'host' | 'vhost' | 'name
 
 export class RabbitmqApi {
   readonly address: ApiAddress
-  readonly #client = new HttpClient(undefined, {
-    timeoutMs: ANSWER_MS,
-    bodyBytesMax: ANSWER_BYTES_MAX,
-    keepAlive: false,
-    requiresSameMethod: true,
-  })
+  readonly #client: HttpClient
 
-  constructor(address: ApiAddress) {
+  /** Throws if a TLS file of the address cannot be used. */
+  private constructor(address: ApiAddress) {
     this.address = address
+    const options = { timeoutMs: ANSWER_MS, bodyBytesMax: ANSWER_BYTES_MAX, keepAlive: false, requiresSameMethod: true }
+    this.#client = new HttpClient(address.tls, options)
   }
 
   /** `api` is the address as an operator typed it. */
   static at(api: string): Result<RabbitmqApi, string> {
     const address = parseApiAddress(api)
-    return address.ok ? ok(new RabbitmqApi(address.value)) : address
+    if (!address.ok) return address
+    try {
+      return ok(new RabbitmqApi(address.value))
+    } catch (error) {
+      return fail(`${address.value.shown}: ${errorMessage(error)}`)
+    }
   }
 
   async overview(): Promise<Result<RabbitmqOverview, string>> {
@@ -188,9 +193,12 @@ export class RabbitmqApi {
   /** Undefined if this release cannot list them: its plugin answers, but lacks the route. */
   async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking | undefined, string>> {
     const answer = await this.#ask(`/stream/${[vhost, name].map(encodeURIComponent).join('/')}/tracking`)
-    if (answer.status === 404 && (await this.#ask('/stream/publishers')).ok) return ok(undefined)
+    const plugin = answer.status === 404 ? await this.#ask('/stream/publishers') : undefined
+    if (plugin?.ok === true) return ok(undefined)
     if (!answer.ok)
-      return fail(`cannot read the stored offsets (is rabbitmq_stream_management enabled?): ${answer.error}`)
+      return fail(
+        `cannot read the stored offsets: ${plugin?.status === 404 ? NO_STREAM_API : (plugin?.error ?? answer.error)}`,
+      )
     const { offsets, writers } = isJsonObject(answer.value) ? answer.value : {}
     const integers = <Value>(values: Json | undefined, read: (digits: string) => Value) =>
       new Map(
@@ -225,12 +233,12 @@ export class RabbitmqApi {
     )
   }
 
-  /** The user, peer host and connection name of each connection. */
+  /** The user, peer host and connection name of each connection. A plugin's connection within RabbitMQ has no host. */
   connections(): Promise<Result<readonly ListedConnection[], string>> {
     return this.#list('/connections?columns=user,peer_host,vhost,client_properties.connection_name', (connections) =>
       connections.map(({ user, peer_host: host, vhost, client_properties: properties }) => ({
         user: String(user),
-        host: String(host),
+        host: typeof host === 'string' && host !== 'unknown' ? host : '',
         vhost: String(vhost),
         name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
       })),
@@ -307,7 +315,8 @@ function namesOf({ vhost, name }: JsonObject): NamedQueue {
 function reasonOf(error: unknown): string {
   if (!(error instanceof HttpClientError)) return error instanceof SyntaxError ? NOT_RABBITMQ : errorMessage(error)
   if (error.isTimeout) return `no response within ${ANSWER_MS / 1000} seconds`
-  return NETWORK_ERRORS[(error.cause as NodeJS.ErrnoException).code ?? ''] ?? error.message
+  const cause = error.cause as NodeJS.ErrnoException
+  return NETWORK_ERRORS[cause.code ?? ''] ?? withAddressAdvice(cause)
 }
 
 function objects(value: Json | undefined): readonly JsonObject[] {
@@ -319,43 +328,4 @@ function numberIn(value: JsonObject, ...path: readonly string[]): number {
   let found: Json | undefined = value
   for (const key of path) found = isJsonObject(found) ? found[key] : undefined
   return typeof found === 'number' ? found : 0
-}
-
-export interface ApiAddress {
-  /** The address without credentials, safe to display. */
-  readonly shown: string
-  readonly host: string
-  readonly user: string
-  readonly password: string
-}
-
-const API_PORT = 15_672
-const HOW = "invalid address: use that of RabbitMQ's HTTP API, http://USER:PASSWORD@HOST:15672"
-
-/** The user defaults to `guest` and the HTTP port to 15672. Errors never repeat the text, which may have a password. */
-export function parseApiAddress(text: string): Result<ApiAddress, string> {
-  const url = URL.canParse(text) ? new URL(text) : undefined
-  if (url === undefined || !/^https?:$/.test(url.protocol) || url.hostname === '') return fail(HOW)
-  // An unescaped /, ? or # in a password ends the host part early, and the password would be shown as the address.
-  if (`${url.pathname}${url.search}${url.hash}`.includes('@')) return fail(`${HOW}, with the password percent-encoded`)
-  const [user, password] = [decoded(url.username), decoded(url.password)]
-  if (user === undefined || password === undefined)
-    return fail(`${HOW}, and write a % in the user name or password as %25`)
-  const hasPort = /^https?:\/\/(?:[^/]*@)?(?:\[[^\]]*\]|[^/:]*):\d/i.test(text)
-  if (url.protocol === 'http:' && !hasPort) url.port = String(API_PORT)
-  const isNamed = user !== ''
-  return ok({
-    shown: `${url.origin}${url.pathname.replace(/\/(?:api\/?)?$/, '')}`,
-    host: url.hostname,
-    user: isNamed ? user : 'guest',
-    password: isNamed ? password : 'guest',
-  })
-}
-
-function decoded(text: string): string | undefined {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return undefined // The caller reports the invalid encoding.
-  }
 }

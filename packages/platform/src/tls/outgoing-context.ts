@@ -84,6 +84,16 @@ export function outgoingAgent(tls: OutgoingTls, options: AgentOptions): Agent {
   return agent
 }
 
+/** The codes with which OpenSSL and Node.js reject a certificate. */
+const CERTIFICATE_CODES = /CERT|^UNABLE_TO_(?:VERIFY_LEAF_SIGNATURE|GET_CRL)$|^INVALID_(?:CA|PURPOSE)$/
+
+/** The message of a failed connection to an address that takes TLS options, with the option that may help. */
+export function withAddressAdvice({ code = '', message }: NodeJS.ErrnoException): string {
+  if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED')
+    return 'the server requires a client certificate (certfile=FILE&keyfile=FILE in the address sets it)'
+  return CERTIFICATE_CODES.test(code) ? `${message} (cacertfile=FILE in the address sets the trusted CA)` : message
+}
+
 function orThrow<Value>(result: Result<Value, string>): Value {
   if (!result.ok) throw new Error(result.error)
   return result.value

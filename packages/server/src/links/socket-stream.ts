@@ -2,7 +2,7 @@
 import { connect, isIP, type Socket } from 'node:net'
 import { type ConnectionOptions, connect as connectTls } from 'node:tls'
 import type { LinkTls } from '@warren/config'
-import { connectToHost, NETWORK_ERRORS, outgoingContext } from '@warren/platform'
+import { connectToHost, NETWORK_ERRORS, outgoingContext, withAddressAdvice } from '@warren/platform'
 import type { BrokerAddress, ByteStream, StreamOwner, TlsWishes } from '@warren/shovel'
 
 /** Several times the size of a typical socket read. */
@@ -93,13 +93,6 @@ function tlsOptions(host: string, wishes: TlsWishes, configured: LinkTls): Conne
   })
 }
 
-/** The codes with which OpenSSL and Node.js reject a certificate. */
-const CERTIFICATE_CODES = /CERT|^UNABLE_TO_(?:VERIFY_LEAF_SIGNATURE|GET_CRL)$|^INVALID_(?:CA|PURPOSE)$/
-
-function reasonOf({ code = '', message }: NodeJS.ErrnoException, { shown, tls }: BrokerAddress): string {
-  const known = NETWORK_ERRORS[code]
-  if (known !== undefined) return `${shown}: ${known}`
-  return tls !== undefined && tls.verifies !== false && CERTIFICATE_CODES.test(code)
-    ? `${shown}: ${message} (cacertfile=FILE in the address sets the trusted CA)`
-    : `${shown}: ${message}`
+function reasonOf(error: NodeJS.ErrnoException, { shown }: BrokerAddress): string {
+  return `${shown}: ${NETWORK_ERRORS[error.code ?? ''] ?? withAddressAdvice(error)}`
 }

@@ -359,6 +359,20 @@ test('a queue of which the RabbitMQ tells no count is not taken for empty', asyn
   expect(reply).toMatchObject({ kind: 'error', text: expect.stringMatching(/reports no message count.*: q\n/) })
 })
 
+test("RabbitMQ's shovels and federation links are listed by name among its clients", async () => {
+  const node = cluster()
+  const link = 'Federation link (upstream: east, policy: all)'
+  const connections = [
+    { user: 'none', client_properties: { connection_name: 'Shovel orders' } },
+    { user: 'admin', peer_host: '10.0.0.3', client_properties: { connection_name: link } },
+  ]
+  await run(node, 'migrate', ['start', await rabbitmq({}, { '/api/connections': connections })])
+
+  const { reply } = await run(node, 'migrate', ['status'])
+
+  expect(reply.value.left).toEqual([`clients still connected to RabbitMQ: Shovel orders, ${link} from 10.0.0.3`])
+})
+
 test('a migration ends only once the other side is empty, unless it is forced', async () => {
   const node = cluster()
   const address = await rabbitmq(
