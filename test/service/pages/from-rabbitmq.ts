@@ -17,6 +17,7 @@ const DEFINITIONS = {
   ],
   permissions: ['admin', 'till'].map((user) => ({ user, ...EVERYTHING })),
   queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],
+  exchanges: [{ name: 'unrouted', vhost: '/', type: 'fanout', durable: true, internal: true, arguments: {} }],
 }
 /** It would take the messages of RabbitMQ's consumers. */
 const SHOVEL = {
@@ -30,6 +31,7 @@ const RABBITMQ_FILES = {
   'rabbitmq.conf': 'listeners.tcp.default = 5672\nmanagement.tcp.port = 15672\nmqtt.listeners.tcp.1 = 1883\n',
   'conf.d/10-definitions.conf': 'load_definitions = /etc/rabbitmq/definitions.json\n',
   'conf.d/20-listeners.conf': 'listeners.tcp.local = 127.0.0.1:5673\nmqtt.listeners.tcp.1 = 127.0.0.1:1884\n',
+  'conf.d/30-log.conf': 'log.dir = /var/log/rabbitmq\nlog.file = broker.log\n',
   'advanced.config': '[{rabbitmq_stomp, [{tcp_listeners, [{"127.0.0.1", 61614}]}]}].\n',
   enabled_plugins: '[rabbitmq_management,rabbitmq_mqtt,rabbitmq_stomp].\n',
   'definitions.json': JSON.stringify(DEFINITIONS),
@@ -52,7 +54,7 @@ export const FROM_RABBITMQ: readonly Scenario[] = [
 
 async function installRabbitmq(site: Site): Promise<Machine> {
   const machine = await Machine.boot(site, 'old-1')
-  await machine.run(`apt-get update -qq && apt-get install -qq --no-install-recommends rabbitmq-server
+  await machine.run(`apt-get update -qq && apt-get install -qq --no-install-recommends curl rabbitmq-server
     mkdir -p /etc/rabbitmq/conf.d`)
   for (const [name, text] of Object.entries(RABBITMQ_FILES)) await machine.write(`/etc/rabbitmq/${name}`, text)
   await machine.run(`chown -R rabbitmq: /etc/rabbitmq && chmod -R go= /etc/rabbitmq
@@ -68,16 +70,16 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
   const [one, two, three] = nodes
   try {
     reader.machines = [old]
-    await reader.type(1)
+    await reader.type(1, { replace: { $ADMIN: `admin:${PASSWORD}` } })
     await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
-    await one.run('mv /srv/shared/{rabbitmq.tar,exported.json} . && apt-get update -qq')
+    await one.run('mv /srv/shared/{rabbitmq.tar,exported.json} .')
     const exported = JSON.parse(await one.run('cat exported.json'))
     await one.write('/root/exported.json', JSON.stringify({ ...exported, parameters: [SHOVEL] }))
     reader.machines = nodes
     await reader.type(1)
     await one.run('mv node-2.tar node-3.tar /srv/shared/')
     await onEach([two, three], 'mv /srv/shared/$(hostname).tar .')
-    await reader.type(undefined, { replace: { $PASSWORD: PASSWORD } })
+    await reader.type(6, { replace: { $PASSWORD: PASSWORD } })
 
     await expectSameService(old, three, await one.run('cat ca.pem'))
     assert.equal(await one.run('ctl list_parameters --silent'), '')
@@ -86,7 +88,13 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
     assert.match(await one.run('systemctl list-timers warren-backup.timer'), /warren-backup\.service/)
     assert.match(await one.run('warren --check'), /^Differs from RabbitMQ: the default of mqtt\.durable_queue_type/m)
+    await two.run('test -s /var/log/warren/broker.log')
+    assert.match(await one.run('ctl list_exchanges name'), /^unrouted$/m)
     await one.run('test -s /usr/lib/warren/dist/manual/from-rabbitmq.md')
+
+    await reader.type()
+    assert.match(await one.run('ctl list_parameters --silent'), /^shovel\torders/)
+    assert.equal(await one.run('find . -maxdepth 1 -name "*.json"'), '', 'no password hash is left behind')
 
     assert.equal(await two.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
     await two.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
