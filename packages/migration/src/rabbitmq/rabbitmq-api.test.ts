@@ -63,6 +63,21 @@ test('certfile and keyfile in the address set the client certificate', async () 
   expect((await fetchDefinitions('node', 'node-key', query, demand)).definitions.ok).toBe(true)
 })
 
+test('a redirect is not followed with a client certificate', async () => {
+  const paths: (string | undefined)[] = []
+  const server = createServer({ cert: pem('node'), key: pem('node-key') }, (request, response) => {
+    paths.push(request.url)
+    response.writeHead(302, { location: '/moved' }).end()
+  })
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const query = `certfile=${pemFile('node')}&keyfile=${pemFile('node-key')}`
+  const broker = RabbitmqApi.at(`https://127.0.0.1:${(server.address() as AddressInfo).port}?${query}`).value
+
+  expect((await broker.definitions()).error).toContain('status 302')
+  expect(paths).toEqual(['/api/definitions'])
+})
+
 test('a missing TLS file is named', () => {
   expect(RabbitmqApi.at('https://127.0.0.1?cacertfile=/absent.pem').error).toContain('/absent.pem')
 })

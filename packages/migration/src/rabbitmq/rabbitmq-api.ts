@@ -96,7 +96,8 @@ export class RabbitmqApi {
   private constructor(address: ApiAddress) {
     this.address = address
     const options = { timeoutMs: ANSWER_MS, bodyBytesMax: ANSWER_BYTES_MAX, keepAlive: false, requiresSameMethod: true }
-    this.#client = new HttpClient(address.tls, options)
+    // A redirect could present the client certificate to another host.
+    this.#client = new HttpClient(address.tls, { ...options, followsRedirects: address.tls?.certFile === undefined })
   }
 
   /** `api` is the address as an operator typed it. */

@@ -18,7 +18,7 @@ const COPIED_WITHOUT_OFFSETS =
   'is copied to Warren, but not back, and without its stored offsets and publisher ids, which this release of RabbitMQ cannot list. Its consumers start on Warren like new ones, unless you upgrade RabbitMQ first. Offsets and times change.'
 const NOT_RETURNED = 'is not copied back: the messages that were published on Warren stay there.'
 const NO_STREAM_LISTENER =
-  'RabbitMQ has no stream listener for this kind of connection: run rabbitmq-plugins enable rabbitmq_stream rabbitmq_stream_management there, set stream.listeners.ssl.default for amqps addresses, and then start again'
+  'RabbitMQ has no stream listener for this kind of connection: run rabbitmq-plugins enable rabbitmq_stream rabbitmq_stream_management on RabbitMQ, set stream.listeners.ssl.default for amqps addresses, and then start again'
 
 export type MigratedStream = NamedQueue & {
   readonly copied: number
@@ -59,9 +59,9 @@ export async function streamWarnings(record: MigrationRecord, rabbitmq: Rabbitmq
   const [first] = copiedStreams(record)
   const tracking = first && (await rabbitmq.tracking(first))
   const copied = tracking?.ok === true && tracking.value === undefined ? COPIED_WITHOUT_OFFSETS : COPIED
-  const trackingProblem = tracking?.ok === false ? `Warren ${tracking.error}` : undefined
-  const problem = streamAddresses(record, '/').length === 0 ? NO_STREAM_LISTENER : trackingProblem
-  const whenCopying = problem === undefined ? copied : `cannot be copied. ${problem}.`
+  const offsetsProblem = tracking?.ok === false ? ` Finish is refused, because Warren ${tracking.error}.` : ''
+  const isReachable = streamAddresses(record, '/').length > 0
+  const whenCopying = isReachable ? `${copied}${offsetsProblem}` : `cannot be copied. ${NO_STREAM_LISTENER}.`
   const means = record.goal === 'there' ? NOT_RETURNED : whenCopying
   return (record.streams ?? []).map(({ vhost, name }) => ({ kind: 'stream', vhost, name, means }))
 }
