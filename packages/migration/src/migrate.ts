@@ -102,7 +102,9 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
   if (amqp.length === 0) obstacles.push('RabbitMQ has no plain AMQP listener: use --amqp amqps://HOST:5671')
   else if (obstacles.length === 0) {
     const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
-    if (problem !== undefined) obstacles.push(`AMQP: ${problem} (--amqp sets another address)`)
+    // The trial can run on any node.
+    const advice = problem?.includes('cannot be read') ? 'every node needs that file' : '--amqp sets another address'
+    if (problem !== undefined) obstacles.push(`AMQP: ${problem} (${advice})`)
   }
   const { streams, amqp10 } = planned.value
   const copying = streams.length === 0 ? {} : { streams, streamPorts: overview.streamPorts }

@@ -142,3 +142,12 @@ test('definitions of a file are taken over without their broker', async () => {
   const refused = await ask('PUT', '/migration', { definitions: { queues: [other] } })
   expect(refused).toMatchObject({ status: 409, value: { defined: null, plan: { obstacles: [expect.any(String)] } } })
 })
+
+test('a plan says that every node needs the TLS files of an AMQP address', async () => {
+  await withChannel(old, (channel) => channel.assertQueue('secured'))
+  const amqp = `amqps://127.0.0.1:${old.port}?cacertfile=/absent.pem`
+
+  const { value } = await ask('POST', '/migration/plan', { address, amqp })
+
+  expect(value['obstacles']).toEqual([expect.stringMatching(/absent\.pem: cannot be read.*every node needs that file/)])
+})
