@@ -100,6 +100,7 @@ export class MetadataService implements MetadataAccess {
   readonly #ticker: Ticker
   readonly majority: IntactMajority
   readonly requiredFlags: RequiredFlags
+  readonly pair: Pick<PartitionMonitor['pair'], 'isReady'>
   readonly #leaderListeners = new Set<(leader: NodeId | undefined) => void>()
   readonly #partitionNotifier: PartitionNotifier
   #startUp: StartUp | undefined = undefined
@@ -169,6 +170,7 @@ export class MetadataService implements MetadataAccess {
     })
     const { partitionHandling = { kind: 'auto' } } = options
     this.#partition = new PartitionMonitor(this.#host, partitionHandling, this.#partitionNotifier)
+    this.pair = this.#partition.pair
   }
 
   #createWatch(log: Log): PeerWatch {

@@ -154,6 +154,10 @@ export class MemoryLanes implements ControlLanes {
     this.#watched = peers
   }
 
+  isWatching(peer: NodeId): boolean {
+    return this.#watched.includes(peer) && this.#open.has(peer)
+  }
+
   /** Ends the idle connections of the nodes that watch this one. Neither a cut nor a firewall lets that through. */
   announceEnd(): void {
     const { id, incarnation } = this.identity

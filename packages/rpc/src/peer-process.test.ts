@@ -40,7 +40,9 @@ async function watch(here: TestNode, { id }: Peer): Promise<string[]> {
   const states: string[] = []
   here.control.onExitWatch = (_peer, _incarnation, state) => states.push(state)
   here.endpoint.control.watchExits([id])
+  expect(here.endpoint.control.isWatching(id), 'while it dials').toBe(false)
   await until(() => states.includes('open'), 'the idle connection')
+  expect(here.endpoint.control.isWatching(id)).toBe(true)
   return states
 }
 

@@ -180,6 +180,7 @@ export class CommitGate implements ControlLanes {
   formerIncarnation: Incarnation | undefined = undefined
   readonly setPeers: ControlLanes['setPeers']
   readonly watchExits: ControlLanes['watchExits']
+  readonly isWatching: ControlLanes['isWatching']
   readonly ask: ControlLanes['ask']
   readonly #lanes: ControlLanes
   /** The messages that were passed on without their commit index. Raft tolerates their repetition. */
@@ -190,6 +191,7 @@ export class CommitGate implements ControlLanes {
     this.#lanes = lanes
     this.setPeers = lanes.setPeers.bind(lanes)
     this.watchExits = lanes.watchExits.bind(lanes)
+    this.isWatching = lanes.isWatching.bind(lanes)
     this.ask = lanes.ask.bind(lanes)
   }
 

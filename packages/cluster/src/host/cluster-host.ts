@@ -17,7 +17,7 @@ const FIRST_HEARTBEAT_MS = 2000
 
 interface HostParts {
   readonly self: LocalMember
-  readonly lanes: Pick<ControlLanes, 'ask' | 'watchExits'>
+  readonly lanes: Pick<ControlLanes, 'ask' | 'watchExits' | 'isWatching'>
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -79,7 +79,7 @@ export function makeClusterHost({ replica, watch, ...parts }: HostParts) {
     historyOf: (node: NodeId) => (node === self.id ? logHistoryOf(replica.node, replica) : watch.historyOf(node)),
     /** Whether the node may still be serving clients, even if it is unreachable. */
     isLeased: (node: NodeId): boolean => replica.visibility.isLeased(node),
-    leases: replica.visibility as Pick<Visibility, 'haveLeasesEnded' | 'release'>,
+    leases: replica.visibility as Pick<Visibility, 'haveLeasesEnded' | 'isCurrent' | 'release'>,
     /** The entries that are not applied yet, committed or not. Undefined while a snapshot is being restored. */
     unappliedEntries: () =>
       replica.node.termAt(replica.appliedIndex) === undefined

@@ -208,6 +208,8 @@ export interface ControlLanes {
   setPeers(peers: readonly Peer[]): void
   /** Sets the peers to which an idle connection is kept, for `onExitWatch`. They must have the capability `safePairs`. */
   watchExits(peers: readonly NodeId[]): void
+  /** Whether that idle connection to the peer is open. */
+  isWatching(peer: NodeId): boolean
   /** Sends one request to an address over a connection of its own, for example to join a cluster. */
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void
 }

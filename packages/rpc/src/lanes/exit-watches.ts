@@ -15,9 +15,15 @@ interface ExitWatchesOptions {
   readonly listener: () => ControlListener | undefined
 }
 
+interface Watch {
+  readonly peer: Peer
+  readonly isOpen: () => boolean
+  readonly stop: () => void
+}
+
 export class ExitWatches {
   readonly #options: ExitWatchesOptions
-  readonly #outgoing = new Map<NodeId, { readonly peer: Peer; readonly stop: () => void }>()
+  readonly #outgoing = new Map<NodeId, Watch>()
   readonly #incoming = new Set<ByteStream>()
 
   constructor(options: ExitWatchesOptions) {
@@ -31,6 +37,10 @@ export class ExitWatches {
       stop()
     }
     for (const peer of peers) if (!this.#outgoing.has(peer.id)) this.#dial(peer)
+  }
+
+  isOpen(id: NodeId): boolean {
+    return this.#outgoing.get(id)?.isOpen() === true
   }
 
   /** Called when the peer's control stream has opened. An idle connection does not notice that it was broken meanwhile. */
@@ -90,6 +100,6 @@ export class ExitWatches {
       incarnation = undefined // The peer answers this node's own close with a FIN.
       redial.stop()
     }
-    this.#outgoing.set(peer.id, { peer, stop })
+    this.#outgoing.set(peer.id, { peer, isOpen: () => incarnation !== undefined, stop })
   }
 }

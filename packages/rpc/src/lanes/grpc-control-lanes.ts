@@ -100,6 +100,10 @@ export class GrpcControlLanes implements ControlLanes {
     this.exitWatches.set(peers.flatMap((id) => this.#outgoing.get(id)?.peer ?? []))
   }
 
+  isWatching(peer: NodeId): boolean {
+    return this.exitWatches.isOpen(peer)
+  }
+
   ask(address: PeerAddress, question: Question, done: (answer: Result<Answer, AskError>) => void): void {
     const { name, payload, timeoutMs, expectedId } = question
     let isOver = false

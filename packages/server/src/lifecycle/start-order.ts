@@ -505,14 +505,15 @@ async function announce(service: MetadataService): Promise<void> {
 
 /**
  * Waits briefly until the links to the other nodes are open, because publishes to their queues would be nacked. A disc
- * node also waits until it is a voter, because an operator may stop the next node as soon as this one has started.
+ * node also waits until it is a voter, because an operator may stop the next node as soon as this one has started. One of
+ * two disc nodes waits until it could continue without the other.
  */
 async function settled(service: MetadataService, broker: Broker, options: CoreOptions): Promise<void> {
   const { clock, timers } = options
   const { id: self, role } = options.self
   const deadlineMs = clock.nowMs() + SETTLE_WAIT_MS
   const isPending = (): boolean =>
-    (role === 'disc' && !service.status().voters.includes(self)) || !isLinked(service, broker)
+    (role === 'disc' && !service.status().voters.includes(self)) || !service.pair.isReady || !isLinked(service, broker)
   while (isPending() && clock.nowMs() < deadlineMs) {
     await sleep(timers, SETTLE_POLL_MS)
   }

@@ -54,7 +54,15 @@ export async function withNewCluster<Value>(
 
 async function clusterInMemory(config: Config, self: LocalMember): Promise<MetadataService> {
   const store = new MemoryRaftStore(NODE_TIMERS)
-  const lanes: ControlLanes = { listener: undefined, send() {}, setPeers() {}, watchExits() {}, ask() {} } // There is no other member.
+  // There is no other member.
+  const lanes: ControlLanes = {
+    listener: undefined,
+    send() {},
+    setPeers() {},
+    watchExits() {},
+    isWatching: () => false,
+    ask() {},
+  }
   const service = new MetadataService({
     self,
     store,

@@ -195,6 +195,10 @@ export class SimControlLanes implements ControlLanes {
     this.#watches = new Map(peers.map((id) => [id, this.#watches.get(id) ?? this.#streams.get(id)?.target]))
   }
 
+  isWatching(peer: NodeId): boolean {
+    return this.#watches.get(peer) !== undefined
+  }
+
   /** Ends the idle connections of the nodes that watch this one. */
   announceEnd({ passesFirewall = false } = {}): void {
     const { world, network, endpoints } = this.#fabric

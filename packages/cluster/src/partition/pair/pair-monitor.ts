@@ -43,6 +43,20 @@ export class PairMonitor {
     return this.applies && this.#host.metadata.member(node)?.role === 'disc'
   }
 
+  /**
+   * False while this node has not finished becoming one of two voters, and would pause if the other one exited: it needs
+   * its committed vote, the idle connection (EXIT-1) and a lease (EXIT-2).
+   */
+  get isReady(): boolean {
+    const { self, node, lanes, leases, clock, canReach } = this.#host
+    const voters = node.configuration.voters as readonly NodeId[]
+    const other = voters.length === 2 && voters.includes(self.id) ? voters.find((id) => id !== self.id) : undefined
+    if (!this.applies || other === undefined || !canReach(other)) return true
+
+    const isVoteCommitted = node.configurationAt(node.commitIndex).voters.includes(self.id)
+    return isVoteCommitted && lanes.isWatching(other) && leases.isCurrent(clock.nowMs())
+  }
+
   /** PAIR-1. A recorded arbiter counts with any setting of this node, because the other node may have `auto`. */
   get mayBeLeftBehind(): boolean {
     const { self, metadata, isPartitioned } = this.#host

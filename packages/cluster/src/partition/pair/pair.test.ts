@@ -1,5 +1,5 @@
 import { FEATURE_FLAG_NAMES, flagFor, pairArbiter, tieBreakerRecord } from '@warren/model'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { addVhost, TestCluster } from '../../../test-support/test-cluster.ts'
 
 const DECIDED_MS = 8000
@@ -58,6 +58,31 @@ describe('two disc nodes', () => {
     expect(isAlone(survivor)).toBe(true)
     expect(serves(survivor)).toBe(true)
     expect(survivor.partition).toEqual([])
+  })
+
+  test('a restarted node continues if the other one is killed as soon as the restarted one is ready', () => {
+    const { cluster, a, b } = form()
+    b.stop()
+    b.start()
+    const hasStarted = () => b.service.status().voters.includes(b.id) && b.service.pair.isReady
+    for (let ms = 0; ms < DECIDED_MS && !hasStarted(); ms += 1) cluster.run(1)
+
+    a.crash()
+    cluster.run(1000)
+
+    expect(isAlone(b)).toBe(true)
+  })
+
+  test('a node is not ready without its idle connection, unless the other node is unreachable', () => {
+    const { cluster, a, b, drop } = form()
+    expect(b.service.pair.isReady).toBe(true)
+    vi.spyOn(b.lanes, 'isWatching').mockReturnValue(false)
+    expect(b.service.pair.isReady).toBe(false)
+
+    drop(a, b)
+    cluster.run(DECIDED_MS)
+
+    expect(b.service.pair.isReady).toBe(true)
   })
 
   test('an exit needs no refused connection, because the address may vanish', () => {
