@@ -223,7 +223,7 @@ function remainingWork(status: Omit<MigrationStatus, 'left'>): readonly string[]
 
 function remainingOfStreams(streams: readonly MigratedStream[]): readonly string[] {
   const reasonOf = ({ problem, remaining, pending_offsets: pending }: MigratedStream): string => {
-    if (problem !== null) return `streams that cannot be copied (${problem})`
+    if (problem !== null) return `streams that cannot be copied completely (${problem})`
     if (remaining > 0) return 'streams with messages that are not copied yet'
     return pending.length > 0 ? 'streams with stored offsets that are not translated yet' : ''
   }

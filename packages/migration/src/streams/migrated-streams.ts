@@ -59,7 +59,7 @@ export async function streamWarnings(record: MigrationRecord, rabbitmq: Rabbitmq
   const [first] = copiedStreams(record)
   const tracking = first && (await rabbitmq.tracking(first))
   const copied = tracking?.ok === true && tracking.value === undefined ? COPIED_WITHOUT_OFFSETS : COPIED
-  const offsetsProblem = tracking?.ok === false ? ` Finish is refused, because Warren ${tracking.error}.` : ''
+  const offsetsProblem = tracking?.ok === false ? ` The migration cannot finish: Warren ${tracking.error}.` : ''
   const isReachable = streamAddresses(record, '/').length > 0
   const whenCopying = isReachable ? `${copied}${offsetsProblem}` : `cannot be copied. ${NO_STREAM_LISTENER}.`
   const means = record.goal === 'there' ? NOT_RETURNED : whenCopying

@@ -66,6 +66,7 @@ describe('two disc nodes', () => {
     b.start()
     const hasStarted = () => b.service.status().voters.includes(b.id) && b.service.pair.isReady
     for (let ms = 0; ms < DECIDED_MS && !hasStarted(); ms += 1) cluster.run(1)
+    expect(hasStarted()).toBe(true)
 
     a.crash()
     cluster.run(1000)
