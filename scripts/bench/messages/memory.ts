@@ -11,7 +11,7 @@ import { SCENARIOS } from './scenarios.ts'
 import { type System, startRabbitmq, startWarren } from './systems.ts'
 
 /** Both brokers release the memory of their start within this time. */
-const IDLE_MS = 20_000
+const IDLE_MS = 45_000
 const AFTER_LOAD_MS = 60_000
 /** The kernel reports CPU time in steps of 10 ms, and an idle broker takes a few milliseconds per second. */
 const IDLE_CPU_SECONDS = 40

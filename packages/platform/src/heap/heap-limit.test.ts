@@ -18,8 +18,7 @@ function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly stri
     process.env.STARTS = Number(process.env.STARTS ?? 0) + 1
     if (process.env.STARTS > 3) process.exit()
     const threshold = process.env.MALLOC_MMAP_THRESHOLD_
-    const flags = process.env.SHOWS_FLAGS && process.execArgv
-    writeSync(1, JSON.stringify({ flags, id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold, arenas: process.env.MALLOC_ARENA_MAX }) + '\\n')
+    writeSync(1, JSON.stringify({ id: process.pid, mib: heapLimitBytes() / 2 ** 20, threshold, arenas: process.env.MALLOC_ARENA_MAX }) + '\\n')
     restartWithFlags(heapFlagsFor(${watermarkMib} * 2 ** 20), allocatorVariablesFor(${watermarkMib} * 2 ** 20))`,
   )
   const output = execFileSync(process.execPath, [program, ...args], {
@@ -32,11 +31,6 @@ function startsWith(watermarkMib: number, NODE_OPTIONS = '', args: readonly stri
 test('a watermark above the default heap starts the same process again with a heap that fits it', () => {
   const [first, ...later] = startsWith(20_000)
   expect(later).toEqual([{ id: first.id, mib: 30_000, arenas: '4' }])
-})
-
-test("a process that starts again also shortens the delay of V8's idle collection", () => {
-  const starts = startsWith(20_000, '', [], { SHOWS_FLAGS: '1' })
-  expect(starts.at(-1).flags).toContain('--gc-memory-reducer-start-delay-ms=8000')
 })
 
 test("a small watermark keeps the default heap, and an operator's limit is kept", () => {

@@ -12,14 +12,6 @@ const ANY_LIMIT_FLAG = /--max[-_](?:old[-_]space|heap)[-_]size/
 /** A path that names a descriptor from the parent. Only the standard streams stay open across a restart. */
 const DESCRIPTOR_PATH = /\/(?:dev|proc\/self)\/fd\//
 
-/**
- * V8 frees the garbage of an idle process after this delay, by default 30 s (decision 0008). It starts that timer while
- * the modules load. The flag is not worth a restart by itself, and another V8 may refuse it.
- */
-export const IDLE_FLAGS: readonly string[] = process.versions.v8.startsWith('14.')
-  ? ['--gc-memory-reducer-start-delay-ms=8000']
-  : []
-
 function startFlags(): string {
   return [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ')
 }
@@ -53,6 +45,8 @@ export function restartWithFlags(flags: readonly string[], variables: Readonly<R
   // An IPC channel to the parent, a debugger's session and inherited descriptors would not survive.
   if (process.connected || startFlags().includes('--inspect')) return
   if ([...process.argv, ...Object.values(process.env)].some((text = '') => DESCRIPTOR_PATH.test(text))) return
-  const args = [process.argv0, ...flags, ...IDLE_FLAGS, ...process.execArgv, ...process.argv.slice(1)]
-  process.execve?.(process.execPath, args, { ...variables, ...process.env })
+  process.execve?.(process.execPath, [process.argv0, ...flags, ...process.execArgv, ...process.argv.slice(1)], {
+    ...variables,
+    ...process.env,
+  })
 }

@@ -69,7 +69,9 @@ export class IdleCollection {
   #loop = performance.eventLoopUtilization()
 
   constructor() {
-    this.#process.isDue(0, memoryUsage().rss, 1) // Load may begin before the first sample.
+    // The recovery of a backlog, or a load, may end before the first sample.
+    this.#heap.collected(usedBytes())
+    this.#process.isDue(0, memoryUsage().rss, 1)
     everySharedTick(SAMPLE_MS, () => this.#sample())
   }
 

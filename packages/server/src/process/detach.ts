@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, createReadStream, fstatSync, mkdirSync, openSync } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { allocatorVariablesFor, errorWithAdvice, heapFlagsFor, IDLE_FLAGS } from '@warren/platform'
+import { allocatorVariablesFor, errorWithAdvice, heapFlagsFor } from '@warren/platform'
 import { EXIT_UNAVAILABLE } from '../node/start-error.ts'
 
 /** RabbitMQ's spelling has one hyphen. */
@@ -27,15 +27,11 @@ export async function startDetached(
     const log = openSync(logFile, 'a', 0o600)
     const start = fstatSync(log).size
     // process.execArgv is left out: it holds the hook that ends a node together with its parent process.
-    const child = spawn(
-      process.execPath,
-      [...heapFlagsFor(watermarkBytes), ...IDLE_FLAGS, process.argv[1] ?? '', ...argv],
-      {
-        env: { ...allocatorVariablesFor(watermarkBytes), ...process.env },
-        detached: true,
-        stdio: ['ignore', log, log, 'ipc'],
-      },
-    )
+    const child = spawn(process.execPath, [...heapFlagsFor(watermarkBytes), process.argv[1] ?? '', ...argv], {
+      env: { ...allocatorVariablesFor(watermarkBytes), ...process.env },
+      detached: true,
+      stdio: ['ignore', log, log, 'ipc'],
+    })
     closeSync(log)
     const exitCode = await new Promise<number | undefined>((resolve, reject) => {
       child.once('message', () => resolve(undefined))

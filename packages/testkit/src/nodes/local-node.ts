@@ -20,8 +20,6 @@ const READY_MS = 60_000
 export const STOP_MS = 20_000
 const EXIT_MS = 60_000
 const HEAP_MIB = 4096
-/** A node adds these itself when it starts twice (heap-limit.ts in the package platform). */
-const IDLE_FLAGS = process.versions.v8.startsWith('14.') ? ['--gc-memory-reducer-start-delay-ms=8000'] : []
 /** Makes the first node of every test cluster a node group of this size. */
 const FIRST_GROUP_SIZE = Number(process.env['WARREN_TEST_GROUP'] ?? 1)
 
@@ -123,7 +121,6 @@ export class LocalNode {
       ...[
         // Otherwise a test's node on a large machine starts twice, to enlarge its heap.
         ...(this.options.isPublic === true ? [] : [`--max-old-space-size=${this.options.heapMib ?? HEAP_MIB}`]),
-        ...(this.options.isPublic === true ? [] : IDLE_FLAGS),
         '--import',
         pathToFileURL(END_WITH_STARTER).href,
         this.options.programs?.server ?? programFile('warren'),
