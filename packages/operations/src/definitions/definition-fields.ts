@@ -40,9 +40,13 @@ export function textField<Name extends string = string>(item: JsonObject, key: s
   return value as Name
 }
 
-/** Accepts "true" and "false" as strings too, as the HTTP API does. */
+/**
+ * Accepts "true" and "false" as strings too, as the HTTP API does. RabbitMQ 3.10 exports "undefined" for a field that an
+ * imported file has omitted.
+ */
 export function flagField(item: JsonObject, key: string, fallback: boolean): boolean {
   const value = item[key] ?? fallback
+  if (value === 'undefined') return fallback
   if (value === true || value === 'true') return true
   if (value === false || value === 'false') return false
   throw new InvalidDefinition(`"${key}" must be true or false`)

@@ -75,6 +75,15 @@ describe("the exchange of a federation link in RabbitMQ's export", () => {
   })
 })
 
+test('a flag that RabbitMQ has exported as "undefined" counts as absent', async () => {
+  const cluster = new OperatorCluster('a')
+  const exchanges = [{ ...EXCHANGE, durable: 'undefined', auto_delete: 'undefined' }]
+
+  await cluster.result(importDocument, { document: { ...FILE, exchanges } })
+
+  expect(cluster.metadata.exchange('shop', 'x')).toMatchObject({ durable: true, autoDelete: false })
+})
+
 test('a file may bind objects that exist already', async () => {
   const cluster = new OperatorCluster('a')
   await cluster.result(importDocument, { document: { ...FILE, bindings: [] } })
