@@ -15,7 +15,7 @@ import { AGAINST_USAGE, THIS_VERSION, type Version, versionsOf } from './message
 const QUEUE = 'backlog'
 /** The load on another queue, without and with the backlog. */
 const BESIDE = ['--queue', 'beside', '--durable', '--persistent', '--confirm', '200', '--rate', '2000', '--time', '5']
-const REST_MS = 15_000
+const REST_MS = 45_000
 const START_MS_MAX = 300_000
 
 const USAGE = `Usage: npm run bench -- backlog [--messages N] [--size BYTES] [--limit AMOUNT] [--rabbitmq] [--against LIST]
