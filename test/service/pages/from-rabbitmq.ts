@@ -94,7 +94,7 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
 
     await reader.type()
     assert.match(await one.run('ctl list_parameters --silent'), /^shovel\torders/)
-    assert.equal(await one.run('find . -maxdepth 1 -name "*.json"'), '', 'no password hash is left behind')
+    assert.equal(await one.run('find . -maxdepth 1 -type f -name "*.json"'), '', 'no password hash is left behind')
 
     assert.equal(await two.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
     await two.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
