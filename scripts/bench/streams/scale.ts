@@ -10,7 +10,7 @@ const MESSAGE_BYTES = 1024
 const ENTRY = sized(dataMessage(Buffer.alloc(MESSAGE_BYTES, 'x')))
 const SEEKS = 50
 /** Long enough for the collection of garbage in an idle node. */
-const REST_MS = 15_000
+const REST_MS = 45_000
 const START_MS_MAX = 120_000
 
 const PARTS: Readonly<Record<string, (node: LocalNode) => Promise<void>>> = { large, idle }
