@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   maxUnavailable: 1
   selector:
@@ -22,7 +22,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 data:
   enabled_plugins: |
     [rabbitmq_management,rabbitmq_prometheus].
@@ -44,7 +44,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
     app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
@@ -63,7 +63,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   selector:
     app.kubernetes.io/name: "warren"
@@ -80,7 +80,7 @@ metadata:
   labels:
     app.kubernetes.io/name: "warren"
     app.kubernetes.io/instance: "warren"
-    app.kubernetes.io/version: "0.8.0"
+    app.kubernetes.io/version: "0.9.0-dev"
 spec:
   replicas: 3
   serviceName: warren-nodes
@@ -133,7 +133,7 @@ spec:
               weight: 100
       containers:
         - name: warren
-          image: "warren:0.8.0"
+          image: "warren:0.9.0-dev"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

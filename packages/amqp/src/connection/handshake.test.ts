@@ -61,7 +61,7 @@ test('all capabilities that clients look for are announced', async () => {
     product: 'RabbitMQ',
     version: '3.13.7',
     product_name: 'Warren',
-    product_version: '0.8.0',
+    product_version: '0.9.0-dev',
   })
   const capabilities = method.serverProperties[0]?.value
   if (capabilities?.type !== 'table') throw new Error('no capabilities')

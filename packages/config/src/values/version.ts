@@ -2,7 +2,7 @@ import { fail, ok } from '@warren/kernel'
 import type { SettingType } from './setting-type.ts'
 
 /** Warren's own version, and the RabbitMQ version that it reports unless the configuration says otherwise. */
-export const VERSION = '0.8.0'
+export const VERSION = '0.9.0-dev'
 export const RABBITMQ_VERSION = '3.13.7'
 
 /**

@@ -94,7 +94,7 @@ export const DEFAULT_BROKER_CONFIG: BrokerConfig = Object.freeze({
   product: 'RabbitMQ',
   version: '3.13.7',
   ownProduct: 'Warren',
-  ownVersion: '0.8.0',
+  ownVersion: '0.9.0-dev',
   platform: 'Node.js',
   copyright: 'The Warren authors',
   information: 'Licensed under the Apache License 2.0',
