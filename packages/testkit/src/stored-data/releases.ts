@@ -16,6 +16,7 @@ export const RELEASES = [
   { version: '0.6.0', commit: 'a784f29b8' },
   { version: '0.6.1', commit: 'a8fd45814' },
   { version: '0.7.0', commit: '0ea732988' },
+  { version: '0.8.0', commit: 'c2ec7995e' },
 ] as const satisfies readonly Release[]
 
 export const FIRST_RELEASE: Release = RELEASES[0]
