@@ -146,7 +146,7 @@ export * from './schema/argument-names.ts'
 export * from './schema/change-entry.ts'
 export * from './schema/command.ts'
 export * from './schema/domain-error.ts'
-export { type FeatureFlag, WARREN_0_8 } from './schema/feature-flags.ts'
+export { type FeatureFlag, WARREN_0_8, WARREN_0_9 } from './schema/feature-flags.ts'
 export {
   groupNodes,
   namedNodes,

@@ -24,3 +24,9 @@ export const WARREN_0_8 = stableFlag(
   'The changes of Warren 0.8.0 that every node must support; changelog.md lists them',
   ['endPasswordOverlap', 'recordChanges'],
 )
+
+/** One flag for all changes of 0.9.0 that an older member would misread. */
+export const WARREN_0_9 = stableFlag(
+  'warren_0.9.0',
+  'The changes of Warren 0.9.0 that every node must support; changelog.md lists them',
+)

@@ -1,10 +1,10 @@
 /** All feature flags that this version supports, and those that it requires. */
 import { OLD_FLAGS } from '../formats/old-flags.ts'
 import type { Command } from '../schema/command.ts'
-import { type FeatureFlag, WARREN_0_8 } from '../schema/feature-flags.ts'
+import { type FeatureFlag, WARREN_0_8, WARREN_0_9 } from '../schema/feature-flags.ts'
 
 /** Oldest first. A flag is never removed or renamed, because clusters have it enabled. */
-export const FEATURE_FLAGS: readonly FeatureFlag[] = [...OLD_FLAGS, WARREN_0_8]
+export const FEATURE_FLAGS: readonly FeatureFlag[] = [...OLD_FLAGS, WARREN_0_8, WARREN_0_9]
 
 export const FEATURE_FLAG_NAMES: readonly string[] = FEATURE_FLAGS.map(({ name }) => name)
 
