@@ -1,5 +1,5 @@
 // The data of every release opens whole after a full stop, and its backups are restored whole.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { REQUIRED_FLAG_NAMES } from '@warren/model'
@@ -43,6 +43,8 @@ for (const fixture of FIXTURES) {
       expect(cluster.manifest.disabledFlags).not.toEqual([])
       await expectDefinitions(cluster)
       await expectCounts(cluster)
+      // A crash between their delivery and the removal of their files may repeat the waiting publishes.
+      await expect.poll(() => globSync('*/waiting-publishes/*', { cwd: directory })).toEqual([])
       // The next start replays a log that both versions have written.
       await Promise.all(cluster.nodes.map((each) => each.kill()))
       await startAll(cluster.nodes)

@@ -9,7 +9,12 @@ import { PERSISTENT } from '../stored-queues.ts'
 import { STREAM } from './protocol-subjects.ts'
 import { bodiesOf, messageFor, numbered, type Recording } from './recording.ts'
 
+interface QueueRow {
+  readonly waiting_publishes?: { readonly messages: number }
+}
+
 const REJOIN_MS = 90_000
+const WAITING_QUEUE = 'awaited'
 const TX_SELECT = (90 << 16) | 10
 const TX_COMMIT = (90 << 16) | 20
 
@@ -92,6 +97,25 @@ export async function recordPreparedCommit(recording: Recording): Promise<void> 
   await two.kill()
   three.signal('SIGCONT')
   await recording.awaitMessages('commit.decided', 2)
+}
+
+/** The queue of `recordWaitingPublishes`, on the node that `recordPreparedCommit` kills. */
+export function declareWaitingQueue(recording: Recording): Promise<void> {
+  return recording.declare(WAITING_QUEUE, {}, { node: 2 })
+}
+
+/** Publishes without confirms to a queue that is down. The orderly stop of the first node writes them to its disk. */
+export async function recordWaitingPublishes(recording: Recording): Promise<void> {
+  const messages = numbered(WAITING_QUEUE, 20)
+  const connection = await open(recording.node(1).uri)
+  const channel = await connection.createChannel()
+  for (const { body } of messages) channel.sendToQueue(WAITING_QUEUE, Buffer.from(body), PERSISTENT)
+  await until('the publishes wait for their queue', async () => {
+    const queue = (await recording.api('GET', ['queues', '/', WAITING_QUEUE])) as QueueRow
+    return queue.waiting_publishes?.messages === messages.length
+  })
+  await connection.close()
+  recording.expect(WAITING_QUEUE, messages)
 }
 
 /** amqplib has no methods for transactions. The number of a response follows that of its request. */

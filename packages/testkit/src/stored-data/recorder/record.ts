@@ -17,7 +17,13 @@ import { BEFORE_RELEASES, FIXTURE_FILES, FIXTURE_NODES, FIXTURES, type Fixture }
 import { extractRelease } from '../released-version.ts'
 import { FIRST_RELEASE } from '../releases.ts'
 import { recordAccess, recordExchanges, recordParameters } from './definition-subjects.ts'
-import { declareCommitQueues, recordPreparedCommit, recordSavedMessages } from './failure-subjects.ts'
+import {
+  declareCommitQueues,
+  declareWaitingQueue,
+  recordPreparedCommit,
+  recordSavedMessages,
+  recordWaitingPublishes,
+} from './failure-subjects.ts'
 import { recordChangeHistory } from './history-subject.ts'
 import { recordMqtt, recordStream, recordStreamShovel, recordSuperStream } from './protocol-subjects.ts'
 import * as queues from './queue-subjects.ts'
@@ -88,7 +94,11 @@ async function record(fixture: Fixture): Promise<void> {
     if (fixture.founder === undefined) await recordSavedMessages(recording)
     await recordSubjects(recording, SUBJECTS)
     if (fixture.founder === undefined && recording.has('online_backup')) await recordBackup(recording, output)
+    // Waiting publishes reach the disk at an orderly stop, and do not need the flag of their release to be enabled.
+    const hasWaitingPublishes = fixture.founder !== undefined && recording.knows('warren_0.8.0')
+    if (hasWaitingPublishes) await declareWaitingQueue(recording)
     await recordSubjects(recording, SUBJECTS_AFTER_BACKUP)
+    if (hasWaitingPublishes) await recordWaitingPublishes(recording)
 
     // One variant of each release ends with a crash, and the other with an orderly stop.
     await Promise.all(nodes.map((node) => (fixture.founder === undefined ? node.kill() : node.stop())))

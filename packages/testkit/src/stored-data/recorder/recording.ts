@@ -66,6 +66,11 @@ export class Recording {
     return this.#flags.some(({ name, state }) => name === flag && state === 'enabled')
   }
 
+  /** Whether the release has the feature flag, enabled or not. */
+  knows(flag: string): boolean {
+    return this.#flags.some(({ name }) => name === flag)
+  }
+
   api(method: string, path: readonly string[], body?: unknown): Promise<unknown> {
     return callApi(this.#httpPort, method, path, body)
   }
