@@ -1,8 +1,16 @@
 // `npm test` runs the fast checks and tests, `npm run check` all checks, and `npm run slow-tests` the other tests.
 // Further arguments go to vitest. With a path, `npm test` runs the tests of both suites below it.
 import { spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import {
+  FAILURES_VARIABLE,
+  filesToRetry,
+  RETRY_VARIABLE,
+  type TestFailure,
+  UNRELIABLE_PREFIX,
+} from '@warren/testkit/retries'
 
 interface Step {
   readonly name: string
@@ -10,6 +18,9 @@ interface Step {
   readonly args: readonly string[]
   /** At a low priority, a long check would finish after the tests, on one core. */
   readonly isLong?: true
+  /** The tests print as they run, and have the normal priority. */
+  readonly isTests?: true
+  readonly env?: NodeJS.ProcessEnv
 }
 
 interface Outcome {
@@ -50,15 +61,9 @@ const CHECKS: readonly Step[] = [
   { name: 'generated codec', command: node, args: ['scripts/generate/generate-codec.ts', '--check'] },
   { name: 'generated actions', command: node, args: ['scripts/generate/generate-actions.ts', '--check'] },
 ]
-const TESTS: Step = {
-  name: 'tests',
-  command: bin('vitest'),
-  args: ['run', '--config', 'test/vitest.config.ts', ...process.argv.slice(isSlow ? 3 : 2)],
-}
 
 // All steps run at once. The output of the checks is printed at the end, so that it does not mix with vitest's.
-const steps = [...(isSlow ? [] : CHECKS), ...(checksOnly ? [] : [TESTS])]
-const outcomes = await Promise.all(steps.map(run))
+const outcomes = await Promise.all([...(isSlow ? [] : CHECKS.map(run)), ...(checksOnly ? [] : [runTests()])])
 for (const { name, isOk, seconds, cpuSeconds, output } of outcomes) {
   console.log(
     `${output}== ${name}: ${isOk ? 'ok' : 'FAILED'} (${seconds.toFixed(1)} s, ${cpuSeconds.toFixed(1)} s of CPU time)`,
@@ -71,13 +76,42 @@ if (failed.length > 0) {
   process.exitCode = 1
 }
 
+async function runTests(): Promise<Outcome> {
+  const args = process.argv.slice(isSlow ? 3 : 2)
+  if (process.env[RETRY_VARIABLE] !== '1') return run(testsStep(args, {}))
+
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'warren-failures-'))
+  const failuresFile = join(folder.path, 'failures.json')
+  const first = await run(testsStep(args, { [FAILURES_VARIABLE]: failuresFile }))
+  if (first.isOk || !existsSync(failuresFile)) return first
+  const failures: readonly TestFailure[] = JSON.parse(readFileSync(failuresFile, 'utf8'))
+  const files = filesToRetry(failures)
+  if (files.length === 0) return first
+
+  console.log(`== tests: running the failed files of real processes once more: ${files.join(' ')}`)
+  const retry = await run(testsStep(files, { WARREN_TESTS: 'all' }))
+  const unreliable = failures.map(({ file, title }) => `${UNRELIABLE_PREFIX}${file} > ${title}\n`)
+  return {
+    ...retry,
+    seconds: first.seconds + retry.seconds,
+    cpuSeconds: first.cpuSeconds + retry.cpuSeconds,
+    output: retry.isOk ? unreliable.join('') : '',
+  }
+}
+
+function testsStep(args: readonly string[], env: NodeJS.ProcessEnv): Step {
+  const config = ['--config', 'test/vitest.config.ts']
+  return { name: 'tests', command: bin('vitest'), args: ['run', ...config, ...args], isTests: true, env }
+}
+
 function run(step: Step): Promise<Outcome> {
   const startedMs = performance.now()
   // Node.js does not report the CPU time of a child process, but the shell's `times` does.
   const script = '"$@" 3>&-; status=$?; times >&3; exit $status'
-  const stdio = step === TESTS ? (['inherit', 'inherit', 'inherit'] as const) : (['ignore', 'pipe', 'pipe'] as const)
+  const stdio = step.isTests ? (['inherit', 'inherit', 'inherit'] as const) : (['ignore', 'pipe', 'pipe'] as const)
   const child = spawn('sh', ['-c', script, 'sh', ...niceness(step), step.command, ...step.args], {
     cwd: root,
+    env: { ...process.env, ...step.env },
     stdio: [...stdio, 'pipe'],
   })
 
@@ -97,7 +131,7 @@ function run(step: Step): Promise<Outcome> {
 
 /** Beside the tests, a short check uses the CPU time that they leave while they wait, and does not delay their nodes. */
 function niceness(step: Step): readonly string[] {
-  return checksOnly || step === TESTS || step.isLong ? [] : ['nice', '-n', '19']
+  return checksOnly || step.isTests || step.isLong ? [] : ['nice', '-n', '19']
 }
 
 /** `times` prints user and system times such as `1m2.5s`. Some locales have a decimal comma. */

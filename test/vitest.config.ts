@@ -2,6 +2,7 @@ import { globSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { heapFlags, threadVariables } from '@warren/testkit/nodes'
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { FailuresReporter } from './suite/failures-reporter.ts'
 import { LONG } from './suite/long-tests.ts'
 import { LongTestsReporter } from './suite/long-tests-reporter.ts'
 import { NoSkipsReporter } from './suite/no-skips-reporter.ts'
@@ -87,6 +88,10 @@ const SLOW_PROJECTS = [
   project('processes', { ...OFTEN_WAITING, include: PROCESSES, exclude: [...ESSENTIAL, ...MANUAL] }),
 ]
 
+const PROCESS_PROJECTS = [...FAST_PROJECTS, ...SLOW_PROJECTS].flatMap(({ test }) =>
+  test?.globalSetup === WITH_NODES.globalSetup ? [String(test?.name)] : [],
+)
+
 /** `WARREN_TESTS` selects the suite: `slow`, `all`, or the fast tests when it is unset. */
 const suite = process.env['WARREN_TESTS']
 
@@ -94,7 +99,7 @@ export default defineConfig({
   root,
   test: {
     maxWorkers: 2,
-    reporters: ['default', new NoSkipsReporter(), new LongTestsReporter()],
+    reporters: ['default', new NoSkipsReporter(), new LongTestsReporter(), new FailuresReporter(PROCESS_PROJECTS)],
     projects: [...(suite === 'slow' ? [] : FAST_PROJECTS), ...(suite === undefined ? [] : SLOW_PROJECTS)],
   },
 })

@@ -1,4 +1,4 @@
-import type { Reporter, TestModule } from 'vitest/node'
+import type { Reporter, TestCase, TestModule } from 'vitest/node'
 
 /**
  * With `WARREN_NO_SKIPS=1`, fails the run if a test was skipped. Tests skip themselves when a program or privilege is
@@ -6,12 +6,15 @@ import type { Reporter, TestModule } from 'vitest/node'
  */
 export class NoSkipsReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[]): void {
-    if (process.env['WARREN_NO_SKIPS'] !== '1') return
     for (const module of modules) {
-      for (const test of module.children.allTests('skipped')) {
+      for (const test of forbiddenSkips(module)) {
         console.error(`Skipped, which WARREN_NO_SKIPS forbids: ${module.relativeModuleId} > ${test.fullName}`)
         process.exitCode = 1
       }
     }
   }
+}
+
+export function forbiddenSkips(module: TestModule): TestCase[] {
+  return process.env['WARREN_NO_SKIPS'] === '1' ? [...module.children.allTests('skipped')] : []
 }
