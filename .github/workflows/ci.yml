@@ -1,4 +1,4 @@
-# Runs every job of scripts/ci/steps.ts on a machine of its own, so that no step waits for the rotation.
+# Runs the merge checks. nightly.yml runs the search with new seeds, and all other steps.
 name: CI
 
 on:
@@ -6,29 +6,19 @@ on:
     branches: [main]
   pull_request:
   workflow_dispatch:
-  workflow_call:
-    inputs:
-      commit:
-        description: The commit of a release, which can precede the pushed one.
-        type: string
-        required: true
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ inputs.commit || github.ref }}
-  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+  group: ci-${{ github.event_name == 'pull_request' && github.ref || github.sha }}
+  cancel-in-progress: true
 
 jobs:
   ci:
-    name: ${{ matrix.job }}
+    name: merge checks
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    strategy:
-      fail-fast: false
-      matrix:
-        job: [unit, simulator, regressions, processes, packages, deployments, soak]
+    timeout-minutes: 120
     # The steps need Debian's packages, namespaces and cgroups. Overlay mounts cannot be nested, so /tmp is a volume.
     container:
       image: node:26-bookworm
@@ -37,7 +27,6 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          ref: ${{ inputs.commit }}
           fetch-depth: 0
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v2
@@ -45,4 +34,7 @@ jobs:
           init-shell: none
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory '*'
-      - run: .ci/run ${{ matrix.job }}
+      - run: .ci/run
+        env:
+          # The first push of a branch has no earlier commit, and a forced push may have removed it.
+          WARREN_CI_BASE: ${{ github.event.pull_request.base.sha || (!github.event.created && !github.event.forced && github.event.before) || '' }}

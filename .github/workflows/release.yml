@@ -93,10 +93,10 @@ jobs:
           if-no-files-found: error
           overwrite: true
 
-  # The CI run of the push does not count, because it tests only the last commit.
+  # The CI run of the push does not count, because it runs only the merge checks, and only on the last commit.
   ci:
     needs: [find, build]
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/nightly.yml
     with:
       commit: ${{ needs.find.outputs.commit }}
 

@@ -64,7 +64,7 @@ export function missingRequirements(steps: readonly Step[]): string[] {
 /** Installs the packages of the steps, and returns a function that gives the environment of each. */
 export function prepareMachine(steps: readonly Step[]): (step: Step) => NodeJS.ProcessEnv {
   // The tests of real processes use some of the frameworks' clients too.
-  const hasFrameworks = steps.some(({ name }) => /^(frameworks|thread-sockets|processes-\d+)$/.test(name))
+  const hasFrameworks = steps.some(({ name }) => /^(frameworks|thread-sockets|changed-tests|processes-\d+)$/.test(name))
   if (steps.some(({ needs }) => needs?.includes('debian')))
     installDebianPackages([...DEBIAN_PACKAGES, ...(hasFrameworks ? frameworkPackages() : [])])
   const tmpfs = steps.some(({ usesTmpfs }) => usesTmpfs) ? mountTmpfs() : undefined

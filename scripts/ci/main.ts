@@ -1,20 +1,24 @@
 // `.ci/run [NAME...]`: plans the run, prepares the machine, runs the steps and prints the summary.
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync } from 'node:fs'
+import { randomInt } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
-import { exitOnSignals, stop } from '../command-line.ts'
+import { RETRY_VARIABLE, UNRELIABLE_PREFIX } from '@warren/testkit/retries'
+import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
 import { executeStep } from './execute-step.ts'
 import { hasLoopDevice, missingRequirements, prepareMachine } from './machine.ts'
-import { type Plan, planForCommit, planForNames } from './plan.ts'
+import { type ChangedFile, type Plan, planForNames, planMergeChecks } from './plan.ts'
 import { type Outcome, runPlan } from './run-plan.ts'
 import type { Step } from './step.ts'
-import { stepsFor } from './steps.ts'
+import { SEARCH_SEEDS, stepsFor } from './steps.ts'
 
 const LOGS = '.warren/ci'
 /** A clone does not show which commits were pushed together, so those of this period count as one change. */
 const CHANGE_HOURS = 4
 /** CI services truncate long output, so this many lines of each failed step are repeated before the summary. */
 const FAILURE_LINES = 60
+/** New seeds begin above the fixed ones, and end below 2^32, the size of the generator's state. */
+const SEED_RANGE = { min: 1_000_000, max: 2 ** 32 - SEARCH_SEEDS - 1 }
 
 // The launcher has put its own Node.js first. The steps must start npm on the machine's, as a user does.
 process.env['PATH'] = (process.env['PATH'] ?? '')
@@ -23,13 +27,17 @@ process.env['PATH'] = (process.env['PATH'] ?? '')
   .join(delimiter)
 
 const startedSeconds = Number(process.env['WARREN_CI_STARTED'] ?? Date.now() / 1000)
-const commit = git('rev-parse', 'HEAD')
-const steps = stepsFor(commit)
+const firstSeed = wholeNumber(process.env['WARREN_CI_SEED'] || String(randomInt(SEED_RANGE.min, SEED_RANGE.max)), {
+  min: 0,
+  max: SEED_RANGE.max,
+  usage: `WARREN_CI_SEED must be a whole number from 0 to ${SEED_RANGE.max}.`,
+})
+const steps = stepsFor(firstSeed)
 const names = process.argv.slice(2)
 
 const USAGE = [
-  'Usage: .ci/run            the steps that this commit requires, then others in rotation, within 45 minutes',
-  '       .ci/run NAME...    the named jobs or steps',
+  'Usage: .ci/run            the merge checks: fixed seeds, and the steps that the changed files require',
+  '       .ci/run NAME...    the named jobs or steps; the job search draws new seeds',
   '       .ci/run all        every step; run this before a release',
   '',
   ...[...Map.groupBy(steps, ({ job }) => job)].map(
@@ -37,13 +45,14 @@ const USAGE = [
   ),
   '',
   `WARREN_CI_BASE names the commit with which files are compared. The default is ${CHANGE_HOURS} hours before HEAD.`,
+  'WARREN_CI_SEED repeats a search. Only the merge checks run a failed test of real processes once more.',
 ].join('\n')
 
 if (names.includes('--help')) console.log(USAGE)
 else {
   // The changed files and the released versions come from the history.
   if (git('rev-parse', '--is-shallow-repository') === 'true') git('fetch', '--quiet', '--unshallow')
-  const plan = names.length === 0 ? planForCommit(possibleSteps(), commit, changedFiles()) : planForNames(steps, names)
+  const plan = names.length === 0 ? planMergeChecks(possibleSteps(), changedFiles()) : planForNames(steps, names)
   await run(plan ?? stop(USAGE))
 }
 
@@ -55,21 +64,21 @@ function possibleSteps(): readonly Step[] {
 }
 
 async function run(plan: Plan): Promise<void> {
-  const planned = [...plan.required, ...plan.rotating]
-  const missing = missingRequirements(planned)
+  const missing = missingRequirements(plan.steps)
   if (missing.length > 0) stop(missing.join('\n'))
 
   exitOnSignals()
   mkdirSync(LOGS, { recursive: true })
-  const environmentOf = prepareMachine(planned)
+  process.env[RETRY_VARIABLE] = plan.allowsRetries ? '1' : ''
+  const environmentOf = prepareMachine(plan.steps)
   const preparationSeconds = elapsedSeconds()
 
-  const execute = async (step: Step): Promise<boolean> => {
-    const logFile = logFileOf(step.name)
-    console.log(`== ${step.name}: started at ${elapsedSeconds()} s: ${step.command.join(' ')} > ${logFile}`)
-    const isOk = await executeStep(step, environmentOf(step), logFile)
-    console.log(outputOf(step.name))
-    console.log(`== ${step.name}: ${isOk ? 'ok' : 'FAILED'} at ${elapsedSeconds()} s`)
+  const execute = async (step: Step, attempt: 'first' | 'retry'): Promise<boolean> => {
+    const name = attempt === 'first' ? step.name : `${step.name}-retry`
+    console.log(`== ${name}: started at ${elapsedSeconds()} s: ${step.command.join(' ')} > ${logFileOf(name)}`)
+    const isOk = await executeStep(step, environmentOf(step), logFileOf(name))
+    console.log(outputOf(name))
+    console.log(`== ${name}: ${isOk ? 'ok' : 'FAILED'} at ${elapsedSeconds()} s`)
     return isOk
   }
   summarize(await runPlan(plan, { execute, elapsedSeconds }), preparationSeconds)
@@ -77,26 +86,35 @@ async function run(plan: Plan): Promise<void> {
 
 function summarize(outcomes: readonly Outcome[], preparationSeconds: number): void {
   const printRow = (name: string, result: string, seconds: number): void =>
-    console.log(`${name.padEnd(20)}${result.padEnd(8)}${String(seconds).padStart(5)} s`)
-  const namesOf = (wanted: Outcome['result']): string[] =>
-    outcomes.filter(({ result }) => result === wanted).map(({ step }) => step.name)
-  const failed = namesOf('FAILED')
-  const deferred = namesOf('deferred')
+    console.log(`${name.padEnd(20)}${result.padEnd(11)}${String(seconds).padStart(5)} s`)
+  const failed = outcomes.filter(({ result }) => result === 'FAILED').map(({ step }) => step)
 
-  for (const name of failed) {
+  for (const { name } of failed) {
     console.log(`\n== ${name}: the end of its output`)
     console.log(outputOf(name).split('\n').slice(-FAILURE_LINES).join('\n'))
   }
 
   console.log('\n== summary')
   printRow('installation', 'ok', preparationSeconds)
-  for (const { step, result, seconds } of outcomes) if (result !== 'deferred') printRow(step.name, result, seconds)
+  for (const { step, result, seconds } of outcomes) printRow(step.name, result, seconds)
   printRow('total', '', elapsedSeconds())
 
-  if (deferred.length > 0) console.log(`Not in this commit's rotation: .ci/run ${deferred.join(' ')}`)
-  if (failed.length > 0) console.log(`To repeat the failed steps: .ci/run ${failed.join(' ')}`)
-  console.log(`${namesOf('ok').length} passed, ${failed.length} failed, ${deferred.length} skipped`)
+  for (const line of outcomes.flatMap(unreliableLines)) console.log(line)
+  for (const step of failed) console.log(`To repeat ${step.name}: ${repeatCommand(step)}`)
+  console.log(`${outcomes.length - failed.length} passed, ${failed.length} failed`)
   if (failed.length > 0) process.exitCode = 1
+}
+
+function unreliableLines({ step, result }: Outcome): string[] {
+  if (result === 'unreliable') return [`${UNRELIABLE_PREFIX}the step ${step.name}; see ${logFileOf(step.name)}`]
+  return outputOf(step.name)
+    .split('\n')
+    .filter((line) => line.startsWith(UNRELIABLE_PREFIX))
+}
+
+function repeatCommand(step: Step): string {
+  if (!steps.includes(step)) return step.command.join(' ') // The step of the changed tests has no name in `steps`.
+  return `${step.job === 'search' ? `WARREN_CI_SEED=${firstSeed} ` : ''}.ci/run ${step.name}`
 }
 
 function logFileOf(stepName: string): string {
@@ -108,11 +126,11 @@ function outputOf(stepName: string): string {
   return readFileSync(logFileOf(stepName), 'utf8').replace(/^.* a run\n/gm, '')
 }
 
-function changedFiles(): string[] {
+function changedFiles(): ChangedFile[] {
   const sinceSeconds = Number(git('log', '-1', '--format=%ct')) - CHANGE_HOURS * 3600
   const base = process.env['WARREN_CI_BASE'] || git('rev-list', '-1', `--min-age=${sinceSeconds}`, 'HEAD')
   const files = base === '' ? git('ls-files') : git('diff', '--name-only', '--no-renames', base, '--')
-  return files.split('\n')
+  return files.split('\n').map((path) => ({ path, isDeleted: !existsSync(path) }))
 }
 
 function elapsedSeconds(): number {

@@ -1,46 +1,69 @@
 import { globSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { planForCommit, planForNames } from './plan.ts'
+import { planForNames, planMergeChecks } from './plan.ts'
 import { stepsFor } from './steps.ts'
 
 const root = resolve(import.meta.dirname, '../..')
-const steps = stepsFor('abcdef')
-const namesOf = (list) => list.map(({ name }) => name)
+const steps = stepsFor(1_234_567)
+const namesOf = (plan) => plan.steps.map(({ name }) => name)
+const changed = (...paths) => paths.map((path) => ({ path, isDeleted: false }))
+const changedTestsOf = (plan) => plan.steps.find(({ name }) => name === 'changed-tests')?.command.slice(4)
 
-test('every commit requires the unit tests, the simulator and the comparisons with the last release', () => {
-  expect(namesOf(planForCommit(steps, 'abcdef', []).required)).toEqual(
-    expect.arrayContaining(['npm-test', 'checks', 'long-unit-tests', 'fixed-seeds', 'new-seeds-1', 'upgrade']),
+test('every commit requires the unit tests, the fixed seeds, the stored data and the comparisons with the last release', () => {
+  expect(namesOf(planMergeChecks(steps, []))).toEqual(
+    expect.arrayContaining(['npm-test', 'checks', 'long-unit-tests', 'fixed-seeds', 'stored-data', 'upgrade']),
   )
 })
 
-test('a step is required when one of its files changes, and rotates otherwise', () => {
-  const plan = planForCommit(steps, 'abcdef', ['deploy/warren.service'])
-  expect(namesOf(plan.required)).toContain('service')
-  expect(namesOf(plan.rotating)).not.toContain('service')
-  expect(namesOf(plan.rotating)).toContain('docker')
+test('the merge checks do not depend on the seed of the search, whichever files have changed', () => {
+  const everything = changed(...steps.flatMap(({ when = [] }) => (when === 'always' ? [] : when)))
+  expect(stepsFor(7_654_321)).not.toEqual(steps)
+  expect(planMergeChecks(stepsFor(7_654_321), everything)).toEqual(planMergeChecks(steps, everything))
+})
+
+test('the steps that every commit requires are planned to take at most 30 minutes', () => {
+  const coreSeconds = planMergeChecks(steps, []).steps.reduce((sum, { seconds, cores }) => sum + seconds * cores, 0)
+  expect(coreSeconds / 2).toBeLessThanOrEqual(30 * 60)
+})
+
+test('a step is a merge check only when one of its files changes', () => {
+  const names = namesOf(planMergeChecks(steps, changed('deploy/warren.service')))
+  expect(names).toContain('service')
+  expect(names).not.toContain('docker')
 })
 
 test("a package's new version does not require the steps of its code", () => {
-  const plan = planForCommit(steps, 'abcdef', ['package.json', 'packages/console/package.json'])
-  expect(namesOf(plan.required)).toContain('installed')
-  expect(namesOf(plan.rotating)).toContain('browser')
+  const names = namesOf(planMergeChecks(steps, changed('package.json', 'packages/console/package.json')))
+  expect(names).toContain('installed')
+  expect(names).not.toContain('browser')
 })
 
-test('every rotating step comes first for some commit', () => {
-  const plans = Array.from({ length: 200 }, (_, commit) => planForCommit(steps, String(commit), []))
-  expect(new Set(plans.map(({ rotating }) => rotating[0]))).toEqual(new Set(plans[0].rotating))
+test('a changed test of real processes is a merge check, unless it is deleted or another step runs it', () => {
+  const others = [
+    ...changed('test/cluster/stored-data.test.ts', 'test/cluster/fixture-checks.ts', 'test/sim/raft.test.ts'),
+    { path: 'test/cluster/removed.test.ts', isDeleted: true },
+  ]
+  expect(changedTestsOf(planMergeChecks(steps, others))).toBeUndefined()
+  const tests = ['test/cluster/alarms.test.ts', 'test/conformance/tls/clients.test.ts']
+  // The steps that this file requires run both tests too, but only with I/O threads.
+  const listener = 'packages/server/src/listeners/served-client.ts'
+  expect(changedTestsOf(planMergeChecks(steps, [...others, ...changed(listener, ...tests)]))).toEqual(tests)
 })
 
 test('a name selects a job, a step or everything', () => {
-  expect(namesOf(planForNames(steps, ['unit', 'kill']).required)).toEqual([
-    'npm-test',
-    'checks',
-    'long-unit-tests',
-    'kill',
-  ])
-  expect(planForNames(steps, ['all']).required).toHaveLength(steps.length)
+  expect(namesOf(planForNames(steps, ['unit', 'kill']))).toEqual(['npm-test', 'checks', 'long-unit-tests', 'kill'])
+  expect(planForNames(steps, ['all']).steps).toHaveLength(steps.length)
   expect(planForNames(steps, ['unit', 'unknown'])).toBeUndefined()
+})
+
+test('only the merge checks allow retries', () => {
+  expect(planMergeChecks(steps, []).allowsRetries).toBe(true)
+  expect(planForNames(steps, ['all']).allowsRetries).toBe(false)
+})
+
+test('every step has a name of its own', () => {
+  expect(new Set(steps.map(({ name }) => name)).size).toBe(steps.length)
 })
 
 test('the paths that require a step exist', () => {
@@ -48,9 +71,9 @@ test('the paths that require a step exist', () => {
   expect(prefixes.filter((prefix) => globSync(`${prefix}*`, { cwd: root }).length === 0)).toEqual([])
 })
 
-test('the GitHub workflow runs every job', () => {
+test('the nightly workflow runs every job', () => {
   const jobs = [...new Set(steps.map(({ job }) => job))]
-  expect(readFileSync(`${root}/.github/workflows/ci.yml`, 'utf8')).toContain(`job: [${jobs.join(', ')}]`)
+  expect(readFileSync(`${root}/.github/workflows/nightly.yml`, 'utf8')).toContain(`job: [${jobs.join(', ')}]`)
 })
 
 test('every project of the slow suite is in a step', () => {

@@ -1,34 +1,44 @@
 // Decides which steps a run has, and in which order.
-import { createHash } from 'node:crypto'
 import type { Step } from './step.ts'
+import { changedTestsStep } from './steps.ts'
 
 export interface Plan {
-  /** These run however long they take. */
-  readonly required: readonly Step[]
-  /** Each of these runs if it fits into the remaining time. */
-  readonly rotating: readonly Step[]
+  readonly steps: readonly Step[]
+  /** Whether a failed test of real processes runs once more. Only the merge checks allow that. */
+  readonly allowsRetries: boolean
+}
+
+export interface ChangedFile {
+  readonly path: string
+  readonly isDeleted: boolean
 }
 
 /** A new version changes all of these files. Any change of dependencies also shows in the lock file. */
 const WORKSPACE_MANIFEST = /^packages\/[^/]+\/package\.json$/
+/** The test files of the project `processes` in test/vitest.config.ts. */
+const PROCESS_TEST = /^(?:test\/(?:cluster|conformance)\/.+|packages\/rpc\/src\/.+-process)\.test\.ts$/
 
-export function planForCommit(steps: readonly Step[], commit: string, changedFiles: readonly string[]): Plan {
-  const inputs = changedFiles.filter((file) => !WORKSPACE_MANIFEST.test(file))
-  const isRequired = ({ when = [] }: Step): boolean =>
-    when === 'always' || when.some((prefix) => inputs.some((file) => file.startsWith(prefix)))
-  const rankOf = ({ name }: Step): number => createHash('sha256').update(`${commit} ${name}`).digest().readUInt32BE()
+/** The steps depend only on the changed files. */
+export function planMergeChecks(steps: readonly Step[], changedFiles: readonly ChangedFile[]): Plan {
+  const inputs = changedFiles.filter(({ path }) => !WORKSPACE_MANIFEST.test(path))
+  const required = steps.filter(
+    ({ when = [] }) => when === 'always' || when.some((prefix) => inputs.some(({ path }) => path.startsWith(prefix))),
+  )
 
-  return {
-    required: packed(steps.filter(isRequired)),
-    rotating: steps.filter((step) => !isRequired(step)).sort((one, other) => rankOf(one) - rankOf(other)),
-  }
+  const isNamedByStep = (path: string): boolean =>
+    required.some(({ command, env }) => env === undefined && command.includes(path))
+  const changedTests = inputs
+    .filter(({ path, isDeleted }) => PROCESS_TEST.test(path) && !isDeleted && !isNamedByStep(path))
+    .map(({ path }) => path)
+  if (changedTests.length > 0) required.push(changedTestsStep(changedTests))
+  return { steps: packed(required), allowsRetries: true }
 }
 
 /** Each name is a job, a step or `all`. Returns undefined if a name is unknown. */
 export function planForNames(steps: readonly Step[], names: readonly string[]): Plan | undefined {
   const selects = (name: string, step: Step): boolean => name === 'all' || name === step.job || name === step.name
   if (!names.every((name) => steps.some((step) => selects(name, step)))) return undefined
-  return { required: packed(steps.filter((step) => names.some((name) => selects(name, step)))), rotating: [] }
+  return { steps: packed(steps.filter((step) => names.some((name) => selects(name, step)))), allowsRetries: false }
 }
 
 /** The steps with one core run last and longest first, so that both cores finish at about the same time. */

@@ -1,20 +1,20 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { ROTATION_END_SECONDS, runPlan } from './run-plan.ts'
+import { runPlan } from './run-plan.ts'
 
-const step = (name, seconds, cores = 2) => ({ name, seconds, cores })
+const step = (name, seconds, more = {}) => ({ name, seconds, cores: 2, failures: 0, ...more })
 
-/** Runs a plan on virtual time. The step named `broken` fails. */
-async function simulate(required, rotating = []) {
+/** Runs a plan on virtual time. A step fails as many times as its `failures` say. */
+async function simulate(steps, allowsRetries = true) {
   let now = 0
   const starts = {}
   const running = []
-  const execute = ({ name, seconds }) =>
+  const execute = ({ name, seconds, failures }) =>
     new Promise((settle) => {
-      starts[name] = now
-      running.push({ at: now + seconds, end: () => settle(name !== 'broken') })
+      starts[name] = [...(starts[name] ?? []), now]
+      running.push({ at: now + seconds, end: () => settle(starts[name].length > failures) })
     })
-  const outcomes = runPlan({ required, rotating }, { execute, elapsedSeconds: () => now })
+  const outcomes = runPlan({ steps, allowsRetries }, { execute, elapsedSeconds: () => now })
   while (running.length > 0) {
     const { at, end } = running.sort((one, other) => one.at - other.at).shift()
     now = at
@@ -24,23 +24,24 @@ async function simulate(required, rotating = []) {
   return { starts, lines: (await outcomes).map(({ step, result, seconds }) => `${step.name} ${result} ${seconds}`) }
 }
 
-test('a failed step does not hide the later ones', async () => {
-  const { lines } = await simulate([step('broken', 10), step('later', 20)])
+test('a failed step does not hide the later ones, and a step that cannot race is not repeated', async () => {
+  const { lines } = await simulate([step('broken', 10, { failures: 1 }), step('later', 20)])
   expect(lines).toEqual(['broken FAILED 10', 'later ok 20'])
 })
 
-test('a rotating step runs only if it fits into the remaining time', async () => {
-  const { lines } = await simulate([step('first', ROTATION_END_SECONDS - 50)], [step('long', 60), step('short', 40)])
-  expect(lines.slice(1)).toEqual(['short ok 40', 'long deferred 0'])
+test('two steps with one core run side by side, and a step with two cores runs alone', async () => {
+  const narrow = (name, seconds) => step(name, seconds, { cores: 1 })
+  const { starts } = await simulate([step('wide', 10), narrow('long', 200), narrow('short', 50), narrow('last', 20)])
+  expect(starts).toEqual({ wide: [0], long: [10], short: [10], last: [60] })
 })
 
-test('a required step also runs after the time limit', async () => {
-  const { lines } = await simulate([step('first', ROTATION_END_SECONDS), step('late', 60)])
-  expect(lines).toContain('late ok 60')
+test('a step of real processes runs once more, and is unreliable if it then passes', async () => {
+  const racing = (name, failures) => step(name, 10, { mayRace: true, failures })
+  const { lines } = await simulate([racing('sound', 0), racing('racing', 1), racing('broken', 2)])
+  expect(lines).toEqual(['sound ok 10', 'racing unreliable 20', 'broken FAILED 20'])
 })
 
-test('a later step uses a free core only if that delays no earlier step', async () => {
-  const rotating = [step('wide', 10), step('long', 200, 1), step('short', 50, 1)]
-  const { starts } = await simulate([step('first', 100, 1)], rotating)
-  expect(starts).toEqual({ first: 0, short: 0, wide: 100, long: 110 })
+test('a plan without retries repeats nothing', async () => {
+  const { lines } = await simulate([step('racing', 10, { mayRace: true, failures: 1 })], false)
+  expect(lines).toEqual(['racing FAILED 10'])
 })

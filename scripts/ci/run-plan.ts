@@ -1,55 +1,44 @@
-// Schedules the steps of a plan on two cores. A failed step does not stop the others.
+// Runs the steps of a plan in their order, on two cores. A failed step does not stop the others.
 import type { Plan } from './plan.ts'
 import type { Step } from './step.ts'
 
 export interface Outcome {
   readonly step: Step
-  readonly result: 'ok' | 'FAILED' | 'deferred'
+  /** An unreliable step has failed once, and then passed. */
+  readonly result: 'ok' | 'unreliable' | 'FAILED'
   readonly seconds: number
 }
 
 export interface PlanDependencies {
   /** Resolves with true if the step has passed. */
-  execute(step: Step): Promise<boolean>
+  execute(step: Step, attempt: 'first' | 'retry'): Promise<boolean>
   elapsedSeconds(): number
 }
 
 const CORES = 2
-/** A run may take 45 minutes. The other two minutes are for a last step that is slower than usual. */
-export const ROTATION_END_SECONDS = 43 * 60
 
 export async function runPlan(plan: Plan, { execute, elapsedSeconds }: PlanDependencies): Promise<Outcome[]> {
   const outcomes: Outcome[] = []
-  const waiting = new Set([...plan.required, ...plan.rotating])
-  const running = new Map<Step, { readonly endSeconds: number; readonly ended: Promise<void> }>()
+  const running = new Map<Step, Promise<void>>()
+  const freeCores = (): number => running.keys().reduce((free, { cores }) => free - cores, CORES)
 
-  const start = (step: Step): void => {
+  const resultOf = async (step: Step): Promise<Outcome['result']> => {
+    if (await execute(step, 'first')) return 'ok'
+    if (!plan.allowsRetries || !step.mayRace) return 'FAILED'
+    return (await execute(step, 'retry')) ? 'unreliable' : 'FAILED'
+  }
+
+  const run = async (step: Step): Promise<void> => {
     const startSeconds = elapsedSeconds()
-    const ended = execute(step).then((isOk) => {
-      running.delete(step)
-      outcomes.push({ step, result: isOk ? 'ok' : 'FAILED', seconds: elapsedSeconds() - startSeconds })
-    })
-    waiting.delete(step)
-    running.set(step, { endSeconds: startSeconds + step.seconds, ended })
+    const result = await resultOf(step)
+    outcomes.push({ step, result, seconds: elapsedSeconds() - startSeconds })
+    running.delete(step)
   }
 
-  const nextStep = (): Step | undefined => {
-    const endsBy = (step: Step, endSeconds: number): boolean => elapsedSeconds() + step.seconds <= endSeconds
-    const freeCores = [...running.keys()].reduce((free, { cores }) => free - cores, CORES)
-    const [first, ...later] = [...waiting].filter(
-      (step) => plan.required.includes(step) || endsBy(step, ROTATION_END_SECONDS),
-    )
-    if (first === undefined || first.cores <= freeCores) return first
-
-    // A later step may use a free core only if it does not delay the first, which would otherwise never get both.
-    const freeAtSeconds = Math.max(...[...running.values()].map(({ endSeconds }) => endSeconds))
-    return later.find((step) => step.cores <= freeCores && endsBy(step, freeAtSeconds))
+  for (const step of plan.steps) {
+    while (step.cores > freeCores()) await Promise.race(running.values())
+    running.set(step, run(step))
   }
-
-  for (let step = nextStep(); step !== undefined || running.size > 0; step = nextStep()) {
-    if (step === undefined) await Promise.race([...running.values()].map(({ ended }) => ended))
-    else start(step)
-  }
-  for (const step of waiting) outcomes.push({ step, result: 'deferred', seconds: 0 })
+  await Promise.all(running.values())
   return outcomes
 }

@@ -4,11 +4,15 @@ import type { Step } from './step.ts'
 type Details = Partial<Step> & Pick<Step, 'seconds'>
 type JobStep = Omit<Step, 'job'>
 
-const SEEDS_PER_COMMIT = 20
+/** A search uses this many consecutive seeds. */
+export const SEARCH_SEEDS = 20
+/** The first seed of the merge checks outside test/sim. */
+const FIXED_SEED = 900_000
 /** One seed of every workload. */
 const SEED_SECONDS = 90
-/** Shards of a few minutes let the rotation fill the remaining time. */
+/** A failed shard of a few minutes is quick to run again. */
 const PROCESS_SHARDS = 6
+const SECONDS_PER_TEST_FILE = 15
 const PACKAGE_FILES = ['package.json', 'package-lock.json', 'scripts/package/', 'scripts/with-node.js']
 const IMAGE_FILES = ['.dockerignore', 'deploy/container/', 'deploy/compose/', 'test/containers/docker/']
 const FORMATION_FILES = [
@@ -63,20 +67,24 @@ const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
 const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
 
-export function stepsFor(commit: string): readonly Step[] {
-  // Each commit has its own block of seeds. The blocks begin above the seeds of test/sim, and end below 2^32, the size
-  // of the generator's state.
-  const firstSeed = 1_000_000 + SEEDS_PER_COMMIT * Number.parseInt(commit.slice(0, 6), 16)
+/** Only the job `search` depends on `firstSeed`, and none of its steps is a merge check. */
+export function stepsFor(firstSeed: number): readonly Step[] {
   const jobs: Record<string, readonly JobStep[]> = {
     unit: unitSteps(),
-    simulator: simulatorSteps(firstSeed),
-    regressions: regressionSteps(firstSeed),
+    regressions: regressionSteps(),
+    search: searchSteps(firstSeed),
     processes: processSteps(),
     packages: packageSteps(),
     deployments: deploymentSteps(),
     soak: soakSteps(),
   }
   return Object.entries(jobs).flatMap(([job, steps]) => steps.map((step) => ({ ...step, job })))
+}
+
+/** Runs changed test files of real processes, whose shards are not merge checks. */
+export function changedTestsStep(files: readonly string[]): Step {
+  const seconds = SECONDS_PER_TEST_FILE * files.length
+  return { ...slowTests('changed-tests', files.join(' '), { ...WITH_NODES, seconds }), job: 'processes' }
 }
 
 function unitSteps(): JobStep[] {
@@ -91,49 +99,46 @@ function unitSteps(): JobStep[] {
   ]
 }
 
-function simulatorSteps(firstSeed: number): JobStep[] {
+function searchSteps(firstSeed: number): JobStep[] {
   // One process runs all workloads, because they share most of their compiled code.
   const newSeeds = (name: string, offset: number, count: number): JobStep =>
-    soak(`sim --from ${firstSeed + offset} --seeds ${count}`, {
-      name,
-      seconds: count * SEED_SECONDS,
-      usesPackageBundle: false,
-    })
+    simulated(`sim --from ${firstSeed + offset} --seeds ${count}`, { name, seconds: count * SEED_SECONDS })
   return [
-    slowTests('fixed-seeds', '--project simulator', { seconds: 600, when: 'always' }),
-    { ...newSeeds('new-seeds-1', 0, 3), when: 'always' },
-    { ...newSeeds('new-seeds-2', 3, 3), when: 'always' },
+    newSeeds('new-seeds-1', 0, 3),
+    newSeeds('new-seeds-2', 3, 3),
     newSeeds('new-seeds-3', 6, 7),
     newSeeds('new-seeds-4', 13, 7),
-    // The faults are planted in the sources.
-    soak('faults --sample 6', { seconds: 180, usesPackageBundle: false }),
+    ...seededComparisons(firstSeed).map((step) => ({ ...step, name: `new-${step.name}` })),
+    simulated('faults --sample 6', { seconds: 180 }),
   ]
 }
 
-function regressionSteps(firstSeed: number): JobStep[] {
+/** The merge checks run these with fixed seeds, and the search with new ones. */
+function seededComparisons(firstSeed: number): JobStep[] {
   return [
-    soak(`differential --from ${firstSeed} --seeds ${SEEDS_PER_COMMIT}`, {
-      seconds: 90,
-      when: 'always',
-      usesPackageBundle: false,
-    }),
-    // The last seed restarts a group that has a consumer of an auto-delete queue on another node.
-    soak('differential --group 4 --from 5000021 --seeds 10', {
-      name: 'group-differential',
-      seconds: 45,
-      when: GROUP_FILES,
-      usesPackageBundle: false,
-    }),
-    soak(`shapes 12 ${firstSeed}`, { seconds: 60, cores: 2, when: 'always', needs: ['debian'] }),
+    simulated(`differential --from ${firstSeed} --seeds ${SEARCH_SEEDS}`, { seconds: 90 }),
+    soak(`shapes 12 ${firstSeed}`, { seconds: 60, cores: 2, needs: ['debian'] }),
     soak(`shapes 6 ${firstSeed + 12}`, {
       name: 'thread-shapes',
       seconds: 35,
       cores: 2,
-      when: 'always',
       needs: ['debian'],
       env: WITH_THREADS,
     }),
-    soak('costs', { seconds: 75, cores: 1, when: 'always', usesPackageBundle: false }),
+  ]
+}
+
+function regressionSteps(): JobStep[] {
+  return [
+    slowTests('fixed-seeds', '--project simulator', { seconds: 600, when: 'always' }),
+    ...seededComparisons(FIXED_SEED).map((step): JobStep => ({ ...step, when: 'always' })),
+    // The last seed restarts a group that has a consumer of an auto-delete queue on another node.
+    simulated('differential --group 4 --from 5000021 --seeds 10', {
+      name: 'group-differential',
+      seconds: 45,
+      when: GROUP_FILES,
+    }),
+    simulated('costs', { seconds: 75, when: 'always' }),
     slowTests('stored-data', 'test/cluster/stored-data.test.ts', {
       ...WITH_NODES,
       seconds: 150,
@@ -172,7 +177,12 @@ function processSteps(): JobStep[] {
     ...shards,
     onGroup,
     ...onThreads,
-    slowTests('manual', '--project manual', { ...WITH_NODES, seconds: 70, cores: 1 }),
+    slowTests('manual', '--project manual', {
+      ...WITH_NODES,
+      seconds: 70,
+      cores: 1,
+      when: ['README.md', 'packages/docs/'],
+    }),
   ]
 }
 
@@ -181,7 +191,8 @@ function packageSteps(): JobStep[] {
   const ownVersion = ['node', 'scripts/bootstrap.js', 'scripts/release/check.ts']
   return [
     { name: 'own-version', command: ownVersion, seconds: 5, cores: 1, when: 'always' },
-    { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1, when: 'always' },
+    // A new release of Node.js must not refuse an unrelated commit.
+    { name: 'node-release', command: nodeRelease, seconds: 5, cores: 1 },
     soak('installed', { seconds: 190, when: RELEASE_FILES, usesPackageBundle: false }),
     soak('service files', {
       name: 'release-files',
@@ -260,5 +271,11 @@ function onMachines(group: string, details: Details): JobStep {
 
 function soak(run: string, details: Details): JobStep {
   const [name = '', ...args] = run.split(' ')
-  return { name, command: ['npm', 'run', 'soak', '--', name, ...args], cores: 1, usesPackageBundle: true, ...details }
+  const command = ['npm', 'run', 'soak', '--', name, ...args]
+  return { name, command, cores: 1, usesPackageBundle: true, mayRace: true, ...details }
+}
+
+/** A soak run of the sources on virtual time. */
+function simulated(run: string, details: Details): JobStep {
+  return soak(run, { usesPackageBundle: false, mayRace: false, ...details })
 }
