@@ -13,12 +13,12 @@ import type { Step } from './step.ts'
 import { SEARCH_SEEDS, stepsFor } from './steps.ts'
 
 const LOGS = '.warren/ci'
-/** A clone does not show which commits were pushed together, so those of this period count as one change. */
+/** A clone of main does not show which commits were pushed together, so those of this period count as one change. */
 const CHANGE_HOURS = 4
 /** CI services truncate long output, so this many lines of each failed step are repeated before the summary. */
 const FAILURE_LINES = 60
-/** New seeds begin above the fixed ones, and end below 2^32, the size of the generator's state. */
-const SEED_RANGE = { min: 1_000_000, max: 2 ** 32 - SEARCH_SEEDS - 1 }
+/** New seeds begin above the fixed ones, and end below the simulator's blocks of seeds with fixed conditions. */
+const SEED_RANGE = { min: 1_000_000, max: 372_000_000 - SEARCH_SEEDS }
 
 // The launcher has put its own Node.js first. The steps must start npm on the machine's, as a user does.
 process.env['PATH'] = (process.env['PATH'] ?? '')
@@ -44,7 +44,8 @@ const USAGE = [
     ([job, members]) => `  ${job.padEnd(14)}${members.map(({ name }) => name).join(' ')}`,
   ),
   '',
-  `WARREN_CI_BASE names the commit with which files are compared. The default is ${CHANGE_HOURS} hours before HEAD.`,
+  'WARREN_CI_BASE names the commit with which files are compared. The default is the merge base with origin/main,',
+  `or the commit ${CHANGE_HOURS} hours before HEAD if origin/main already has HEAD.`,
   'WARREN_CI_SEED repeats a search. Only the merge checks run a failed test of real processes once more.',
 ].join('\n')
 
@@ -127,10 +128,18 @@ function outputOf(stepName: string): string {
 }
 
 function changedFiles(): ChangedFile[] {
-  const sinceSeconds = Number(git('log', '-1', '--format=%ct')) - CHANGE_HOURS * 3600
-  const base = process.env['WARREN_CI_BASE'] || git('rev-list', '-1', `--min-age=${sinceSeconds}`, 'HEAD')
+  const base = process.env['WARREN_CI_BASE'] || defaultBase()
   const files = base === '' ? git('ls-files') : git('diff', '--name-only', '--no-renames', base, '--')
   return files.split('\n').map((path) => ({ path, isDeleted: !existsSync(path) }))
+}
+
+/** Returns an empty text if the whole history counts as the change. */
+function defaultBase(): string {
+  const hasUpstream = git('for-each-ref', 'refs/remotes/origin/main') !== ''
+  const mergeBase = git('merge-base', 'HEAD', hasUpstream ? 'origin/main' : 'HEAD')
+  if (mergeBase !== git('rev-parse', 'HEAD')) return mergeBase
+  const sinceSeconds = Number(git('log', '-1', '--format=%ct')) - CHANGE_HOURS * 3600
+  return git('rev-list', '-1', `--min-age=${sinceSeconds}`, 'HEAD')
 }
 
 function elapsedSeconds(): number {

@@ -15,7 +15,7 @@ export interface ChangedFile {
 
 /** A new version changes all of these files. Any change of dependencies also shows in the lock file. */
 const WORKSPACE_MANIFEST = /^packages\/[^/]+\/package\.json$/
-/** The test files of the project `processes` in test/vitest.config.ts. */
+/** The test files of real processes, as in test/vitest.config.ts. Those of the browser have a step of their own. */
 const PROCESS_TEST = /^(?:test\/(?:cluster|conformance)\/.+|packages\/rpc\/src\/.+-process)\.test\.ts$/
 
 /** The steps depend only on the changed files. */

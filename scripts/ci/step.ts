@@ -14,7 +14,7 @@ export interface Step {
   readonly when?: 'always' | readonly string[]
   /**
    * The step runs real processes outside vitest, so a merge check repeats all of it after a failure. The test runner
-   * repeats single files by itself, and a failure on virtual time is never repeated.
+   * repeats single files by itself, and neither a run on virtual time nor a load run is ever repeated.
    */
   readonly mayRace?: boolean
   readonly needs?: readonly Requirement[]

@@ -64,6 +64,11 @@ const SOCKET_TESTS = [
 /** Servers with four or more cores have I/O threads by default, and CI's machines may have fewer. */
 const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
 
+/** These soak runs check every message under load. A failure may be a rare loss, which a second attempt would hide. */
+const LOAD_RUNS = new Set(
+  'aged changes churn drill drop kill memory mirrored moves power shapes standby tenants zones'.split(' '),
+)
+
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
 const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
 
@@ -109,7 +114,8 @@ function searchSteps(firstSeed: number): JobStep[] {
     newSeeds('new-seeds-3', 6, 7),
     newSeeds('new-seeds-4', 13, 7),
     ...seededComparisons(firstSeed).map((step) => ({ ...step, name: `new-${step.name}` })),
-    simulated('faults --sample 6', { seconds: 180 }),
+    soak(`changes 10 ${firstSeed}`, { name: 'new-changes', seconds: 90 }),
+    simulated(`faults --sample 6 --seed ${firstSeed}`, { seconds: 180 }),
   ]
 }
 
@@ -272,7 +278,7 @@ function onMachines(group: string, details: Details): JobStep {
 function soak(run: string, details: Details): JobStep {
   const [name = '', ...args] = run.split(' ')
   const command = ['npm', 'run', 'soak', '--', name, ...args]
-  return { name, command, cores: 1, usesPackageBundle: true, mayRace: true, ...details }
+  return { name, command, cores: 1, usesPackageBundle: true, mayRace: !LOAD_RUNS.has(name), ...details }
 }
 
 /** A soak run of the sources on virtual time. */

@@ -54,9 +54,9 @@ export function detectsFault({ errors }: TestFailure): boolean {
   )
 }
 
-/** Selects `count` faults. The same commit always selects the same ones, and successive commits rotate through the list. */
-export function sampleFaults(faults: readonly PlantedFault[], count: number, commit: string): readonly PlantedFault[] {
-  const rank = ({ name }: PlantedFault): string => createHash('sha256').update(`${commit} ${name}`).digest('hex')
+/** Selects `count` faults. The same seed always selects the same ones. */
+export function sampleFaults(faults: readonly PlantedFault[], count: number, seed: string): readonly PlantedFault[] {
+  const rank = ({ name }: PlantedFault): string => createHash('sha256').update(`${seed} ${name}`).digest('hex')
   const ranked = faults.map((fault) => ({ fault, rank: rank(fault) })).sort((a, b) => (a.rank < b.rank ? -1 : 1))
   const chosen = new Set(ranked.slice(0, count).map(({ fault }) => fault))
   return faults.filter((fault) => chosen.has(fault))

@@ -1,5 +1,4 @@
 /** `npm run soak -- faults`: plants each fault in a copy of the tree, runs its test file and names the test that fails. */
-import { execFileSync } from 'node:child_process'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -10,8 +9,8 @@ import { TestRunner } from './test-runner.ts'
 import { copyTree } from './tree-copy.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
-const USAGE = `Usage: npm run soak -- faults [--sample COUNT] [NAME...]
-NAME selects the faults whose names start with it, such as raft/. --sample selects COUNT faults by the commit hash.`
+const USAGE = `Usage: npm run soak -- faults [--sample COUNT [--seed SEED]] [NAME...]
+NAME selects the faults whose names start with it, such as raft/. --sample selects COUNT faults by SEED (default 1).`
 
 /** Returns true if every selected fault was caught. */
 export async function runPlantedFaults(args: readonly string[]): Promise<boolean> {
@@ -59,12 +58,16 @@ function selectFaults(args: readonly string[]): readonly PlantedFault[] {
   if (values.sample === undefined) return named
   const count = Number(values.sample)
   if (!Number.isInteger(count) || count < 1) stop(`COUNT must be a whole number from 1 up.\n${USAGE}`)
-  return sampleFaults(named, count, execFileSync('git', ['rev-parse', 'HEAD'], { cwd: ROOT, encoding: 'utf8' }).trim())
+  return sampleFaults(named, count, values.seed)
 }
 
 function parseOptions(args: readonly string[]) {
   try {
-    return parseArgs({ args: [...args], allowPositionals: true, options: { sample: { type: 'string' } } })
+    return parseArgs({
+      args: [...args],
+      allowPositionals: true,
+      options: { sample: { type: 'string' }, seed: { type: 'string', default: '1' } },
+    })
   } catch {
     return stop(USAGE)
   }

@@ -49,6 +49,9 @@ const RUNS: Readonly<Record<string, Run>> = {
   moves: counted('[MOVES] [SEED]', 30, 'mirrored queues move between nodes under load', async ({ count, seed }) =>
     report(seed, await moveQueues({ moves: count, seed, log })),
   ),
+  changes: counted('[CHANGES] [SEED]', 30, 'queues change under load while nodes fail', async ({ count, seed }) =>
+    report(seed, await moveQueues({ moves: count, seed, areChanging: true, log })),
+  ),
   drop: counted('[CONNECTIONS]', 100_000, 'connections are dropped, and memory must be released', dropConnections),
   churn: counted(
     '[ROUNDS] [SEED]',
@@ -108,7 +111,7 @@ const RUNS: Readonly<Record<string, Run>> = {
   ),
   inputs: counted('[INPUTS] [SEED]', 200_000, 'awkward values for every route, command and declaration', sendInputs),
   faults: {
-    syntax: '[--sample COUNT] [NAME...]',
+    syntax: '[OPTION...] [NAME...]',
     purpose: 'plants known faults and names the test that catches each',
     async start(args) {
       exitOnSignals()
