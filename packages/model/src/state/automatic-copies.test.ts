@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '../upgrades/flag-table.ts'
 import { isCopyPaused, syncsAutomatically } from './automatic-copies.ts'
 import { ALL, placedQueue, QUORUM, STREAM } from './placement.arbitrary.ts'
 
@@ -7,13 +6,12 @@ const withMode = (mode: string) => ({ policy: { ...ALL.policy, 'ha-sync-mode': m
 const GROWING = { ...QUORUM, isGrowing: true }
 
 test.each([
-  ['without the key', ALL, FEATURE_FLAG_NAMES, true],
-  ['without the key and the feature flag', ALL, REQUIRED_FLAG_NAMES, false],
-  ['with manual', withMode('manual'), FEATURE_FLAG_NAMES, false],
-  ['with automatic', withMode('automatic'), REQUIRED_FLAG_NAMES, true],
-  ['without mirrors', {}, FEATURE_FLAG_NAMES, false],
-])('a policy %s is synchronised as in AUTOCOPY-1', (_, placement, flags, expected) => {
-  expect(syncsAutomatically(placedQueue(placement).queue, new Set(flags))).toBe(expected)
+  ['without the key', ALL, true],
+  ['with manual', withMode('manual'), false],
+  ['with automatic', withMode('automatic'), true],
+  ['without mirrors', {}, false],
+])('a policy %s is synchronised as in AUTOCOPY-1', (_, placement, expected) => {
+  expect(syncsAutomatically(placedQueue(placement).queue)).toBe(expected)
 })
 
 test.each([
@@ -32,5 +30,5 @@ test.each([
 ])('the copy to %s pauses as in AUTOCOPY-2 and AUTOCOPY-3', (_, placement, nearAlarm, expected) => {
   const { queue } = placedQueue({ mirrors: 'bc', ...placement })
 
-  expect(isCopyPaused(queue, 'b', new Set(FEATURE_FLAG_NAMES), (node) => node === nearAlarm)).toBe(expected)
+  expect(isCopyPaused(queue, 'b', (node) => node === nearAlarm)).toBe(expected)
 })

@@ -10,28 +10,15 @@ import type { NodeId } from '@warren/kernel'
 import { wasInSync } from '../recovery/copy-role.ts'
 import { needsMajority } from '../schema/queue-types.ts'
 import type { QueueRecord } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 
 /** AUTOCOPY-1. A quorum queue or stream always does. */
-export function syncsAutomatically(
-  { settings: { mirroring } }: QueueRecord,
-  featureFlags: ReadonlySet<string>,
-): boolean {
-  if (mirroring === undefined) return false
-  const { syncMode } = mirroring
-  return syncMode === undefined ? hasCapability(featureFlags, 'syncsMirrorsByDefault') : syncMode === 'automatic'
+export function syncsAutomatically({ settings: { mirroring } }: QueueRecord): boolean {
+  return mirroring !== undefined && mirroring.syncMode !== 'manual'
 }
 
 /** AUTOCOPY-2, AUTOCOPY-3. `node` must be one of the queue's mirrors. */
-export function isCopyPaused(
-  queue: QueueRecord,
-  node: NodeId,
-  featureFlags: ReadonlySet<string>,
-  isNearAlarm: (node: NodeId) => boolean,
-): boolean {
-  const isAutomatic = needsMajority(queue)
-    ? queue.isGrowing === true && !queue.isForming
-    : syncsAutomatically(queue, featureFlags)
+export function isCopyPaused(queue: QueueRecord, node: NodeId, isNearAlarm: (node: NodeId) => boolean): boolean {
+  const isAutomatic = needsMajority(queue) ? queue.isGrowing === true && !queue.isForming : syncsAutomatically(queue)
   if (!isAutomatic || queue.move?.to === node || wasInSync(queue, node)) return false
   if (isNearAlarm(node)) return true
 

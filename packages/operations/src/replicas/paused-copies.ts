@@ -15,5 +15,5 @@ export function nodesNearAlarm(app: App): readonly NodeId[] {
 export function pausingNodes(app: App, queue: QueueRecord, nearAlarm = nodesNearAlarm(app)): readonly NodeId[] {
   if (queue.state === 'down') return []
   const isNear = (node: NodeId): boolean => nearAlarm.includes(node)
-  return queue.mirrors.filter((node) => isNear(node) && isCopyPaused(queue, node, app.metadata.featureFlags, isNear))
+  return queue.mirrors.filter((node) => isNear(node) && isCopyPaused(queue, node, isNear))
 }

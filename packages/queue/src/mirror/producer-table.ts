@@ -143,7 +143,7 @@ export class Producer {
   /** Whether the sequence is in a gap that the table still tracks. */
   isInGap(sequence: number): boolean {
     const { firsts } = this.#runs
-    // The log, a packed table and a leader of 0.7.0 drop the runs beyond `STORED_RUNS_MAX`.
+    // The log and a packed table drop the runs beyond `STORED_RUNS_MAX`.
     const isTracked = firsts.length < STORED_RUNS_MAX || sequence > (firsts[0] as number) // `firsts` is not empty.
     return isTracked && this.fateOf(sequence) === 'unknown'
   }

@@ -59,12 +59,11 @@ function open(record: object = {}, count = 0) {
       clock: time,
       timers: time,
       turn: {},
-      metadata: { current: { member, featureFlags: new Set() }, health: () => ({}) },
+      metadata: { current: { member }, health: () => ({}) },
     }),
     lane: (node) => (lanes.get(node).isOpen ? lanes.get(node) : undefined),
     isRunning: (node) => !nodes.down.includes(node),
     fence: { hasPassed: () => true },
-    sharesInheritances: () => true,
     requeueNotesMax: () => Number.POSITIVE_INFINITY,
     incarnationOf: () => nodes.incarnation,
     scheduleFlush() {

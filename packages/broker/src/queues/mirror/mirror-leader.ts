@@ -263,7 +263,7 @@ export class MirrorLeader implements TimedLeader {
     return !mayGetUnfenced(record) || this.#host.fence.hasPassed(record, retry)
   }
 
-  /** A policy, a move or the feature flag may have made the copies automatic, or a node may have capacity again. */
+  /** A policy or a move may have made the copies automatic, or a node may have capacity again. */
   #startAutomaticCopies(): void {
     const { record } = this.#queue
     const { slowPeers } = this.#host

@@ -63,8 +63,6 @@ export interface MirrorLeaderHost {
   readonly isRunning: (node: NodeId) => boolean
   /** The node's latest incarnation in the metadata. */
   incarnationOf(node: NodeId): number
-  /** Whether the node can read the note `inherited` (FORWARD-1). It is never logged, so it needs no enabled flag. */
-  sharesInheritances(node: NodeId): boolean
   /** The most requeue notes for one record. */
   requeueNotesMax(): number
   /** Schedules `MirrorLeader.flush` for the end of the turn. */

@@ -1,10 +1,8 @@
 /** Planned moves of a leader only delay publishes, whatever the mirrors are doing. Over whole brokers in memory. */
 import type { NodeId } from '@warren/kernel'
-import { flagFor } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf } from '../../../../amqp/test-support/test-client.ts'
-import { NOTES } from '../records/notes/note-kinds.ts'
 
 const [a, b, c] = ['a', 'b', 'c'] as NodeId[]
 const QUORUM = [{ name: 'x-queue-type', value: { type: 'longstr', value: 'quorum' } }]
@@ -56,9 +54,8 @@ async function open({ publisherNode = a, queueArguments = [], beforeDeclaring = 
   return { cluster, client, uid, record, publish, transfer, answers, bodies, hold }
 }
 
-test('two moves at once need no feature flag between nodes of this release (FORWARD-1)', async () => {
+test('two moves at once neither nack nor repeat a publish (FORWARD-1)', async () => {
   const { cluster, publish, transfer, answers, bodies, hold } = await open()
-  for (const { metadata } of cluster.nodes) metadata.current.featureFlags.delete(flagFor('sharedInheritances'))
   hold(b, a)
   await publish('one')
   cluster.node(a).metadata.isLagging = true
@@ -68,32 +65,6 @@ test('two moves at once need no feature flag between nodes of this release (FORW
 
   expect(await answers()).toEqual(['basic.ack 1'])
   expect(await bodies()).toEqual(['one'])
-})
-
-test.each([
-  ['is running', () => {}, true],
-  ['has been declared down', ({ shared }) => shared.commit({ kind: 'nodeDown', node: c, incarnation: 1 }), false],
-  [
-    'has restarted without announcing its version',
-    (cluster) =>
-      vi.spyOn(cluster.node(b).metadata, 'reachable').mockImplementation((id, as = 2) => id !== c || as === 2),
-    false,
-  ],
-])('whether a mirror receives the changes of the leader if its node %s (FORWARD-1)', async (_, change, isShared) => {
-  const { cluster, uid, publish, transfer } = await open()
-  await publish('one')
-  await transfer(b)
-  cluster.node(c).metadata.isLagging = true
-  change(cluster)
-  await cluster.quiet()
-  const opened = vi.spyOn(cluster.node(c).broker.directory.replica(uid), 'open')
-  cluster.node(b).broker.directory.localQueue(uid).mirrors.restartSession(c)
-  await cluster.quiet()
-  cluster.node(c).metadata.isLagging = false
-  await cluster.quiet()
-
-  const [, , { notes }] = opened.mock.lastCall
-  expect(notes.some(([key]) => key === NOTES.inherited)).toBe(isShared)
 })
 
 describe('a move to a mirror that is catching up (DEFERRED-1)', () => {

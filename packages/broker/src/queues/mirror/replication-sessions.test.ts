@@ -43,7 +43,7 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
       clock: time,
       timers: time,
       turn: {},
-      metadata: { current: { member() {}, featureFlags: new Set() }, health: () => ({}) },
+      metadata: { current: { member() {} }, health: () => ({}) },
     }),
     messageLog: {
       isInMemory: () => true,
@@ -53,7 +53,6 @@ function lead({ syncSet = [A], returnsCount = 0, history = undefined, notes = ne
     lane: () => (lane.isOpen ? lane : undefined),
     isRunning: () => true,
     fence: { hasPassed: () => true },
-    sharesInheritances: () => true,
     requeueNotesMax: () => 1,
     incarnationOf: () => 1,
     scheduleFlush: () => due.add(queue),

@@ -6,9 +6,7 @@
  * records are in mirror-codec.ts.
  */
 
-import type { MetadataAccess } from '@warren/cluster'
 import { assert, type LogIndex, type NodeId, present } from '@warren/kernel'
-import { supportsCapability } from '@warren/model'
 import { type MirrorProgress, type Producer, SettleRanges } from '@warren/queue'
 import { sureNote } from '../deduplication/remembered-ids.ts'
 import { NOTES, type Note } from '../records/notes/note-kinds.ts'
@@ -30,16 +28,6 @@ import { REFERENCED_BYTES_MAX } from './message-references.ts'
 import { fillSlice, PacedFill } from './mirror-fill.ts'
 import { isBackedUp, type MirroredQueue, type MirrorLane, type MirrorLeaderHost } from './mirrored-queue.ts'
 import type { SyncSetChanges } from './sync-set-changes.ts'
-
-/**
- * Whether the node's current process can read the note `inherited`. A member's flags describe only the incarnation that
- * has announced them: the next one may have been downgraded, and would store the note.
- */
-export function readsInheritances(metadata: Pick<MetadataAccess, 'current' | 'reachable'>, node: NodeId): boolean {
-  const member = metadata.current.member(node)
-  const isAnnounced = member?.running === true && metadata.reachable(node, member.incarnation)
-  return isAnnounced && supportsCapability(member, 'sharedInheritances')
-}
 
 export class ReplicationSessions {
   /** Numbers are unique for this leader, however often its queue falls asleep (MIRROR-4). */
@@ -125,7 +113,7 @@ export class ReplicationSessions {
     const alive = this.#queue.storedRuns()
     const sent = notes.all({ skipsReturns }).map(sureNote)
     const { inheritedText } = notes.producers
-    if (inheritedText !== '' && this.#host.sharesInheritances(node)) sent.push([NOTES.inherited, inheritedText])
+    if (inheritedText !== '') sent.push([NOTES.inherited, inheritedText])
     writeMirrorOpen(lane.writer, this.#queue, this.#sessionNumbers(node), alive, notes.producers.since, sent)
     lane.scheduleFlush()
   }

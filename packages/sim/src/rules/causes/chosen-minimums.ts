@@ -5,7 +5,6 @@
  */
 import type { QueueUid } from '@warren/kernel'
 import {
-  hasCapability,
   hostsReplica,
   isBelowMinimum,
   type Metadata,
@@ -42,7 +41,7 @@ export class ChosenMinimums {
     else if (isByPolicy && queue.settings.mirroring !== undefined) this.#reasons.set(uid, 'policy')
 
     const reason = this.#reasons.get(uid)
-    const isChosen = reason === undefined ? awaitsOperator(metadata, queue) : reason === 'policy'
+    const isChosen = reason === undefined ? awaitsOperator(queue) : reason === 'policy'
     if (latest?.isChosen === true && !isChosen) this.#endedAtMs.set(uid, this.#clock.nowMs)
     this.#latest.set(uid, { index: metadata.appliedIndex, isChosen })
   }
@@ -55,16 +54,15 @@ export class ChosenMinimums {
 }
 
 /** Whether the queue can reach its minimum only with a new mirror, which its policy does not synchronise. */
-function awaitsOperator({ featureFlags }: Metadata, queue: QueueRecord): boolean {
+function awaitsOperator(queue: QueueRecord): boolean {
   const { mirroring } = queue.settings
-  if (mirroring === undefined || queue.move !== undefined || syncsAutomatically(queue, featureFlags)) return false
+  if (mirroring === undefined || queue.move !== undefined || syncsAutomatically(queue)) return false
   const newCount = queue.mirrors.filter((node) => !wasInSync(queue, node)).length
   return newCount > 0 && 1 + queue.mirrors.length - newCount < mirroring.minInSync
 }
 
 function hasLostStandIn(metadata: Metadata, before: QueueRecord, queue: QueueRecord): boolean {
   const { mirroring } = queue.settings
-  if (!hasCapability(metadata.featureFlags, 'keepsReplacedMirrors')) return false
   if (mirroring?.mode !== 'nodes' || mirroring.nodes.length < mirroring.minInSync) return false
   return before.syncSet.some((node) => metadata.member(node)?.running === true && !hostsReplica(queue, node))
 }

@@ -37,7 +37,6 @@ import { PartedReplicas } from '../../mirror/parted-replicas.ts'
 import { PublishFence } from '../../mirror/publish-fence.ts'
 import type { Replica, ReplicaHost } from '../../mirror/replica.ts'
 import { ReplicaTable } from '../../mirror/replica-table.ts'
-import { readsInheritances } from '../../mirror/replication-sessions.ts'
 import { SessionRecords } from '../../mirror/session-records.ts'
 import { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
 import { proposeWith } from '../../mirror/sync-set-changes.ts'
@@ -151,7 +150,6 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       lane: (node) => this.#lane(node),
       isRunning: (node) => options.metadata.current.member(node)?.running === true,
       incarnationOf: (node) => options.metadata.current.member(node)?.incarnation ?? 0,
-      sharesInheritances: (node) => readsInheritances(options.metadata, node),
       fence: new PublishFence(options),
       requeueNotesMax: () => requeueNotesPerSlice(options.turn),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose,

@@ -38,12 +38,12 @@ export class SlowPeers {
 
   /** Whether new mirrors are synchronised without an operator's command. A move would otherwise never end. */
   isSyncedAutomatically(record: QueueRecord): boolean {
-    return record.move !== undefined || syncsAutomatically(record, this.#metadata.current.featureFlags)
+    return record.move !== undefined || syncsAutomatically(record)
   }
 
   /** Whether the copy to this mirror waits, because a node is near an alarm (AUTOCOPY-2). */
   isCopyPaused(record: QueueRecord, node: NodeId): boolean {
-    return isCopyPaused(record, node, this.#metadata.current.featureFlags, this.#isNearAlarm)
+    return isCopyPaused(record, node, this.#isNearAlarm)
   }
 
   readonly #isNearAlarm = (node: NodeId): boolean => this.#metadata.health(node).nearAlarms !== undefined

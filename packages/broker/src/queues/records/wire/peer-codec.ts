@@ -247,9 +247,6 @@ const CONSUME_NO_ACK = 1
 const CONSUME_EXCLUSIVE = 2
 const CONSUME_USES_CREDIT = 8
 const CONSUME_SETS_WINDOW = 32
-/** A leader of 0.7.0 sends the remaining TTL and the failed attempts of a delivery only if these bits ask for them. */
-const CONSUME_READS_TTL = 4
-const CONSUME_READS_FAILURES = 16
 
 export function writeConsume(record: ConsumeRecord, writer: ByteWriter): void {
   writer.u32(record.consumerId)
@@ -264,10 +261,7 @@ export function readConsume(reader: ByteReader): ConsumeRecord {
 type ConsumerFields = Omit<ConsumeRecord, 'consumerId'>
 
 function writeConsumerFields(record: ConsumerFields, writer: ByteWriter): void {
-  const added =
-    CONSUME_READS_TTL |
-    (record.usesCredit ? CONSUME_USES_CREDIT | CONSUME_READS_FAILURES : 0) |
-    (record.setsWindow ? CONSUME_SETS_WINDOW : 0)
+  const added = (record.usesCredit ? CONSUME_USES_CREDIT : 0) | (record.setsWindow ? CONSUME_SETS_WINDOW : 0)
   writer.u8((record.noAck ? CONSUME_NO_ACK : 0) | (record.exclusive ? CONSUME_EXCLUSIVE : 0) | added)
   writer.u32(record.priority >>> 0)
   writer.u32(record.prefetch)

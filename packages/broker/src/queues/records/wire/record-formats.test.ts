@@ -175,9 +175,9 @@ describe.each([
 })
 
 test.each([
-  ['noAck', 4 + 1],
-  ['exclusive', 4 + 2],
-  ['usesCredit', 4 + 8 + 16],
+  ['noAck', 1],
+  ['exclusive', 2],
+  ['usesCredit', 8],
 ])('a consumer with %s has the flags %i', (name, flags) => {
   const names = { consumerTag: 'tag', connectionId: 'connection', channelName: 'channel', user: 'user' }
   const consumer = {

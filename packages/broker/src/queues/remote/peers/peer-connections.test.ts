@@ -50,7 +50,7 @@ function connected() {
   const options = {
     lanes: { isUp: (peer) => peer === B, send: (_, batch) => records.push(...recordsOf(batch)) > 0 },
     buffers: new BufferPool(),
-    metadata: { current: { featureFlags: new Set() }, isStalled: () => false },
+    metadata: { current: {}, isStalled: () => false },
     lineage: () => state.lineage,
     served: { queueForPeer() {}, epochState: () => 'deleted', isSealed: () => false },
     publisher: { peerTargets: new AdmittedTargets(), forget() {}, publishTo: () => ({ count: 0 }) },
@@ -68,7 +68,7 @@ function connected() {
   const links = new PeerConnections({
     refusals: { record() {} },
     ...options,
-    messageLog: { unsyncedBytes: 0 },
+    messageLog: { unsyncedBytes: 0, nodeNotes: () => new Map() },
     unsyncedBytesMax: 1,
   })
   const receive = (received) => links.onBatch(B, batchOf(77, 1, received))

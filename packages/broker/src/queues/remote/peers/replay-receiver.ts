@@ -15,7 +15,7 @@
  */
 import { readU16, readU32, readU64, writeU32, writeU64 } from '@warren/codec'
 import { Fifo, HEAD_PERSISTENT, headFlags } from '@warren/kernel'
-import { hasCapability, isMemberAbsent } from '@warren/model'
+import { isMemberAbsent } from '@warren/model'
 import { FlowGate } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
@@ -85,8 +85,6 @@ export class ReplayReceiver implements TurnMember {
   #gate = new FlowGate()
   /** The ticks since the last sync, while notes have waited for one. */
   #unsyncedTicks = 0
-  /** This session has had the record of REPLAY-9. */
-  #hasReportedProgress = false
 
   constructor(options: ReceiverOptions) {
     this.#options = options
@@ -136,8 +134,7 @@ export class ReplayReceiver implements TurnMember {
   /** REPLAY-9. Call it when a session opens, after which no record of an earlier one can follow. */
   reportProgress(): void {
     const { lane, scheduleFlush } = this.#options
-    if (this.#hasReportedProgress || !lane.isOpen || !this.#writesNotes) return
-    this.#hasReportedProgress = true
+    if (!lane.isOpen) return
 
     const isKnown = this.#peerIncarnation !== undefined
     const [incarnation = 0, next = 0] = isKnown ? [this.#peerIncarnation, this.#firstNew] : this.#readNote()
@@ -165,7 +162,7 @@ export class ReplayReceiver implements TurnMember {
       this.#firstNew = this.#next
       this.#firstAccepted = this.#next
       this.#firstSinceRestart = hasRestarted ? firstUnsent : this.#next
-      if (hasRestarted) this.#recall(firstUnsent)
+      if (hasRestarted) this.#recall()
     }
     // A peer that has forgotten this node, in another lineage, begins its numbers again.
     this.#firstNew = Math.min(this.#firstNew, firstUnsent)
@@ -173,26 +170,18 @@ export class ReplayReceiver implements TurnMember {
     this.#firstAccepted = Math.min(this.#firstAccepted, this.#firstNew)
   }
 
-  /** REPLAY-5. Without the capability, an earlier run may have had all copies without a note. */
-  #recall(firstUnsent: number): void {
+  /** REPLAY-5. Continues behind the publishes that an earlier run of this node has logged. */
+  #recall(): void {
     const [incarnation, next = 0, firstAccepted = 0] = this.#readNote()
-    if (!this.#writesNotes) {
-      this.#firstNew = firstUnsent
-      this.#firstAccepted = firstUnsent
-    } else if (incarnation === this.#peerIncarnation) {
-      this.#firstNew = Math.max(this.#next, next)
-      this.#firstAccepted = firstAccepted
-    }
+    if (incarnation !== this.#peerIncarnation) return
+    this.#firstNew = Math.max(this.#next, next)
+    this.#firstAccepted = firstAccepted
   }
 
   #readNote(): readonly number[] {
     const { messageLog, lane } = this.#options
     const note = messageLog.nodeNotes().get(NOTE_PREFIX + lane.peer)
     return note?.split(' ').map(Number) ?? []
-  }
-
-  get #writesNotes(): boolean {
-    return hasCapability(this.#options.metadata.current.featureFlags, 'replayAfterRestart')
   }
 
   /** Hot. The session's next publish was handled or skipped. */
@@ -209,7 +198,7 @@ export class ReplayReceiver implements TurnMember {
     if (first === 0) return
     this.#unnotedFirst = 0
 
-    if (messageLog.appendedSequence > this.#unnotedSequence && this.#writesNotes) {
+    if (messageLog.appendedSequence > this.#unnotedSequence) {
       const value = `${this.#peerIncarnation} ${this.#firstNew} ${this.#firstAccepted}`
       messageLog.appendNodeNote(NOTE_PREFIX + lane.peer, value)
       this.#unsynced.push({ sequence: messageLog.appendedSequence, first, bytes: this.#unnotedBytes })
@@ -225,13 +214,11 @@ export class ReplayReceiver implements TurnMember {
     this.isNumbering = false
     this.#reported = Number.POSITIVE_INFINITY
     this.#gate = new FlowGate()
-    this.#hasReportedProgress = false
   }
 
   /** Called every second. */
   tick(): void {
     if (this.#unsynced.size > 0) this.#unsyncedTicks += 1
-    this.reportProgress() // The feature flag may have been enabled during the session.
     this.report()
   }
 

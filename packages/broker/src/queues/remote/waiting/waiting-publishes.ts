@@ -27,7 +27,7 @@ import {
   type VhostName,
   WORK,
 } from '@warren/kernel'
-import { awaitsReturn, hasCapability, isBelowMinimum, type QueueRecord } from '@warren/model'
+import { awaitsReturn, isBelowMinimum, type QueueRecord } from '@warren/model'
 import type { Account, FlowGate } from '@warren/resources'
 import { type DeferredParts, failPart, type PartFailure } from '../../../confirm-parts.ts'
 import type { QueueOperations } from '../../../queue-operations.ts'
@@ -292,10 +292,8 @@ export class WaitingPublishes {
 
     const isChunk = !(message instanceof MessageRef)
     const record = isChunk ? Buffer.from(message) : recordOf(message)
-    const isOfPeer = sentAs !== undefined && 'peer' in sentAs
-    const isReported = !isOfPeer || hasCapability(metadata.current.featureFlags, 'replayAfterRestart')
     const targets = queues.map(({ uid }) => uid)
-    const entry = { record, isChunk, sentAs: isReported ? sentAs : undefined, wallMs: clock.wallMs(), targets }
+    const entry = { record, isChunk, sentAs, wallMs: clock.wallMs(), targets }
     this.#inFlight.getOrInsertComputed(vhost, () => []).push(entry)
     this.#partOf(vhost)
     return true

@@ -288,10 +288,7 @@ export class PeerClient implements ConsumerPeer {
     this.#send(KIND_CONSUME)
   }
 
-  /**
-   * Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. A
-   * leader of an earlier release ignores `tail`.
-   */
+  /** Sends any request except consume, cancel and claims. `request` is answered or failed once, within `timeoutMs`. */
   ask(
     kind: number,
     uid: QueueUid,

@@ -153,7 +153,6 @@ test.each([
   ['the queue may lack', { sequence: 2 }, ['m*', 'ack 2']],
   ['a leader from before a gap forwards', UNKNOWN_FORWARD, ['m*', 'ack 4']],
   ['the queue holds under its former index', { ...UNKNOWN_FORWARD, origin: EPOCH_INDEXES + 2 }, ['ack 4']],
-  ['an older version forwards from its inherited backlog', { ...UNKNOWN_FORWARD, origin: 7 }, ['ack 4']],
 ])('a publish without a confirm that %s is not dropped', (_, publish, expected) => {
   const { events, queue, publisher, take } = open()
   queue.holds = (index) => index === EPOCH_INDEXES + 2

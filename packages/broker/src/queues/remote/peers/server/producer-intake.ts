@@ -10,7 +10,7 @@
  * are unanswered, so the producer's `ResendBuffer` limits them.
  */
 import { assert, type LogIndex, MessageRef } from '@warren/kernel'
-import { endOfEpoch, epochOfIndex, mayRefuse } from '@warren/model'
+import { endOfEpoch, mayRefuse } from '@warren/model'
 import type { Producer, SequenceFate } from '@warren/queue'
 import { BodyCopies } from '@warren/resources'
 import type { ConfirmParts, PartFailure } from '../../../../confirm-parts.ts'
@@ -160,8 +160,8 @@ export class ProducerIntake implements ConfirmParts {
       return isOfThatEpoch ? 'taken' : 'unknown'
     }
 
-    // Avoid the repetitions that are evident. A leader of 0.7.0 also forwards its whole inherited backlog.
-    const isRepeated = this.queue.holds(index as LogIndex) || epochOfIndex(record, index) < epoch
+    // A publish without a confirm would be enqueued again, although the queue evidently has the message.
+    const isRepeated = this.queue.holds(index as LogIndex)
     return isRepeated && (flags & PRODUCE_CONFIRMED) === 0 ? 'taken' : 'unknown'
   }
 
