@@ -7,7 +7,7 @@ import { connect as connectTls } from 'node:tls'
 import { withChannel } from '@warren/testkit/embedded'
 import { captureDuring, NetworkedNodes, skipWithoutCapture, skipWithoutNamespaces } from '@warren/testkit/network'
 import { clusterStatus, LocalNode, type LocalNodeOptions, until } from '@warren/testkit/nodes'
-import { extractRelease, hasReleasedCommit, LAST_RELEASE } from '@warren/testkit/stored-data'
+import { commitOf, extractRelease, hasReleasedCommit } from '@warren/testkit/stored-data'
 import { expect, onTestFinished, test } from 'vitest'
 
 const [AMQP_PORT, HTTP_PORT, METRICS_PORT, CLUSTER_PORT] = [5672, 15_672, 15_692, 25_672]
@@ -129,25 +129,23 @@ test('a default cluster shows no name to a client without credentials, and no co
   for (const { logFile } of nodes) expect(readFileSync(logFile, 'utf8')).not.toContain('unencrypted')
 })
 
-test('a node joins the previous release only if unencrypted connections are allowed', async (context) => {
+test('VERSIONS-2: a cluster that cannot encrypt refuses a rolling upgrade, and upgrades by a full stop', async (context) => {
   skipWithoutNamespaces(context)
-  context.skip(!hasReleasedCommit(LAST_RELEASE.commit), `this clone lacks the released commit ${LAST_RELEASE.commit}`)
-  const { nodes, folder } = await twoNodes()
-  const [old, joining] = await Promise.all(
-    [changed(nodes[0], { programs: extractRelease(LAST_RELEASE.commit) }), nodes[1]].map(start),
-  )
+  const commit = commitOf('0.7.0')
+  context.skip(!hasReleasedCommit(commit), `this clone lacks the released commit ${commit}`)
+  const { nodes } = await twoNodes()
+  const old = await Promise.all(nodes.map((node) => start(changed(node, { programs: extractRelease(commit) }))))
+  onTestFinished(() => Promise.all(old.map((node) => node.kill())))
+  await old[1].join(old[0])
 
-  await joining.control('stop_app', [])
-  const refused = await joining.ctl('join_cluster', old.name)
-  expect(refused.exitCode).not.toBe(0)
-  expect(refused.stderr).toContain('cluster.encryption = false')
+  await old[1].stop()
+  nodes[1].start()
+  expect(await nodes[1].exited()).toBe(69)
+  expect(nodes[1].logTail(1)).toContain(`node ${old[0].name} runs a release before`)
 
-  await joining.stop()
-  const config = join(folder, 'unencrypted.conf')
-  writeFileSync(config, 'cluster.encryption = false\n')
-  const allowed = await start(changed(joining, { flags: ['--config', config] }))
-  await allowed.join(old)
-  expect((await clusterStatus(old)).running).toHaveLength(2)
+  await old[0].stop()
+  await Promise.all(nodes.map(start))
+  await until('both nodes run', async () => (await clusterStatus(nodes[0])).running.length === 2)
 })
 
 test("with the image's defaults, guest and anonymous clients connect only from a private address", async (context) => {

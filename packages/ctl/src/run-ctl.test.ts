@@ -482,9 +482,10 @@ test('version is the bare number and needs no node', async () => {
     expect(await ctl(argv)).toMatchObject({ exitCode: 0, out: '9.9.9\n', asked: undefined })
 })
 
-test('encryption is required unless --allow-unencrypted is given', async () => {
-  expect((await ctl(['ping'])).asked.encryption).toBe('required')
-  expect((await ctl(['ping', '--allow-unencrypted'])).asked.encryption).toBe('preferred')
+test('--allow-unencrypted is accepted, and changes nothing', async () => {
+  const { exitCode, asked } = await ctl(['ping', '--allow-unencrypted'])
+  expect(exitCode).toBe(0)
+  expect(asked.encryption, 'the default, which is required').toBeUndefined()
 })
 
 test('TLS that does not fit is a diagnosis with the options to use', async () => {

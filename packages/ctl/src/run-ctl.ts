@@ -179,14 +179,13 @@ async function callerWith(cookie: Uint8Array, run: CtlRun): Promise<CtlProcess> 
 }
 
 /** False also if the member cannot be reached. A member that answers, but agrees on no TLS, may be running. */
-async function runs(node: string, { cookie, tls, encryption }: Contact, run: CtlRun): Promise<boolean> {
+async function runs(node: string, { cookie, tls }: Contact, run: CtlRun): Promise<boolean> {
   const location = await run.findNode(node)
   if (!location.ok) return false
   const answer = await run.executeControl({
     address: location.value,
     cookie,
     tls,
-    encryption,
     tlsHost: location.value.tlsHost,
     timeoutMs: PROBE_MS,
     clientName: clientName(run),

@@ -9,9 +9,10 @@ export {
   type UsageReason,
 } from './control/control-handler.ts'
 export { DataChannel } from './control/data-channel.ts'
-export { type EncryptionPolicy, PeerEndpoint } from './peer-endpoint.ts'
+export { PeerEndpoint } from './peer-endpoint.ts'
 export { type ChainExpiry, chainOf, expiryOf, firstExpiry, latestFirst } from './tls/certificate-chain.ts'
 export type { TlsFiles } from './tls/certificate-check.ts'
+export type { Encryption } from './tls/cookie-tls.ts'
 export { PeerTlsAcceptor } from './tls/peer-tls-acceptor.ts'
 export { decodePem, readCertificates, readPrivateKey } from './tls/pem-files.ts'
 export { readTlsFiles } from './tls/tls-files.ts'

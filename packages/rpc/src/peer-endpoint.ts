@@ -28,8 +28,6 @@ import { GrpcDataLanes } from './lanes/grpc-data-lanes.ts'
 import type { Encryption } from './tls/cookie-tls.ts'
 import type { TlsIdentity } from './tls/tls-identity.ts'
 
-export type EncryptionPolicy = (direction: 'incoming' | 'outgoing') => Encryption
-
 interface PeerEndpointOptions {
   /** Undefined listens on every interface, with IPv6 if the system supports it. */
   readonly host: string | undefined
@@ -39,8 +37,8 @@ interface PeerEndpointOptions {
   readonly cookie: Cookie | Uint8Array
   /** Omitted if the node has no certificate. */
   readonly tls?: TlsIdentity | undefined
-  /** Applies to connections without certificates, and is read for each of them. Default: always `required`. */
-  readonly encryption?: EncryptionPolicy
+  /** Applies to connections without certificates. Default: `required`. */
+  readonly encryption?: Encryption
   readonly identity: PeerIdentity
   readonly controlHandler: ControlHandler
   readonly log: Log
@@ -75,7 +73,7 @@ export class PeerEndpoint {
   static async open(options: PeerEndpointOptions): Promise<PeerEndpoint> {
     const log = options.log.scope('cluster')
     const cookie = options.cookie instanceof Cookie ? options.cookie : new Cookie(options.cookie)
-    const { host, port, tls, encryption = () => 'required' } = options
+    const { host, port, tls, encryption = 'required' } = options
     const service = new ControlService({ handler: options.controlHandler, log })
     // The lanes and the listener read `endpoint` only when a connection is made.
     let endpoint: PeerEndpoint | undefined
@@ -90,7 +88,7 @@ export class PeerEndpoint {
     const patternCheck = new PatternCheck(patterns, log)
     const queue = new DialQueue()
     const lookups = new HostLookups()
-    const probeOptions = () => ({ cookie, tls, encryption: encryption('outgoing'), self: identity(), lookups })
+    const probeOptions = () => ({ cookie, tls, encryption, self: identity(), lookups })
     const probe = processProbe(probeOptions)
     const releases = options.releases && new ReleaseCheck(options.releases, probeOptions)
     const checkRelease: CheckRelease | undefined = releases?.check.bind(releases)
@@ -114,7 +112,7 @@ export class PeerEndpoint {
     const refusal = (purpose: Purpose) => refusalOf(purpose, controlLanes, dataLanes)
     const listener = await PeerListener.open({
       ...shared,
-      encryption: () => encryption('incoming'),
+      encryption,
       host,
       port,
       identity,
@@ -167,11 +165,6 @@ export class PeerEndpoint {
     this.#identity = identity
     this.#controlLanes.reset()
     this.#dataLanes.reset()
-  }
-
-  /** Must be called when `encryption` has become stricter. The peers whose lanes it closes dial again with TLS. */
-  enforceEncryption(): void {
-    this.#listener.enforceEncryption()
   }
 
   /** Closes the port and all connections, including those of running ctl commands. */

@@ -9,7 +9,7 @@ import {
 } from '@warren/cluster'
 import type { Lineage, Log, LogFields, NodeId, NodeName } from '@warren/kernel'
 import type { ControlHandler } from '../src/control/control-handler.ts'
-import { type Cookie, type EncryptionPolicy, PeerEndpoint, type TlsIdentity } from '../src/index.ts'
+import { type Cookie, type Encryption, PeerEndpoint, type TlsIdentity } from '../src/index.ts'
 
 const WAIT_MS = 10_000
 const POLL_MS = 5
@@ -104,13 +104,14 @@ export async function openNode(
   name: string,
   options: {
     readonly cookie?: string | Cookie
-    readonly encryption?: EncryptionPolicy
+    readonly encryption?: Encryption
     readonly port?: number
     readonly incarnation?: number
     readonly id?: string
     readonly handler?: ControlHandler
     readonly tls?: TlsIdentity
     readonly patterns?: string
+    readonly releases?: { readonly own: string; readonly oldest: string }
     /** Uses the product's keepalive, for tests of unresponsive peers. */
     readonly detectsSilence?: boolean
   } = {},
@@ -130,6 +131,7 @@ export async function openNode(
     controlHandler: options.handler ?? NO_COMMANDS,
     tls: options.tls,
     patterns: options.patterns,
+    ...(options.releases && { releases: options.releases }),
     onDuplicate: ({ text }) => log.warn('refused as a duplicate', { text }),
     ...(options.detectsSilence === true ? {} : { keepaliveMs: LONG_KEEPALIVE_MS }),
     log,

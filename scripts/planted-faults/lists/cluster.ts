@@ -118,10 +118,14 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
     test: 'packages/cluster/src/peers/process-exit.test.ts',
   },
   ...faultsIn('encryption', 'packages/rpc/src/connect/dial-security.ts', ENCRYPTION_TEST, {
-    'falls-back-unasked': ["mayAcceptClear && this.#options.encryption === 'preferred'", 'mayAcceptClear', 'ENCRYPT-1'],
+    'falls-back-unasked': [
+      "=== 'requiresTls' ? 'cookieTls' : undefined",
+      "=== 'requiresTls' ? 'cookieTls' : 'clear'",
+      'ENCRYPT-1',
+    ],
   }),
   ...faultsIn('encryption', 'packages/rpc/src/connect/peer-listener.ts', ENCRYPTION_TEST, {
-    'accepts-clear-connections': ["(isExposed && encryption() === 'required')", 'false', 'ENCRYPT-2'],
+    'accepts-clear-connections': ["(isExposed && encryption === 'required')", 'false', 'ENCRYPT-2'],
   }),
   {
     name: 'cluster/one-way-refusal-counts-as-an-exit',

@@ -1,12 +1,11 @@
 # Enables all feature flags once the primary site runs this image's version and the standby site supports its flags.
 # The job starts together with the rollout, when `enable_feature_flag all` would succeed with only the old flags.
-# Until then it asks a pod of the previous release for its status, which cannot encrypt without certificates.
 set -eu
 trap 'exit 143' TERM
 version=$(warren --version)
 
 is_upgraded() {
-  status=$(ctl -n "$1" --allow-unencrypted --timeout 30 cluster_status --formatter json) || return 1
+  status=$(ctl -n "$1" --timeout 30 cluster_status --formatter json) || return 1
   printf '%s' "$status" | node -e '
     const version = process.argv[1]
     const { disk_nodes, ram_nodes, versions, feature_flags } = JSON.parse(fs.readFileSync(0, "utf8"))
@@ -19,7 +18,7 @@ is_upgraded() {
 }
 
 is_finished() {
-  if ctl -n "$1" --allow-unencrypted --timeout 30 standby_status --formatter json 2>/dev/null | grep -q '"is_standby":true'; then
+  if ctl -n "$1" --timeout 30 standby_status --formatter json 2>/dev/null | grep -q '"is_standby":true'; then
     echo 'This is the standby site. Set finishUpgrade.enabled in the release of the primary site.'
     exit
   fi

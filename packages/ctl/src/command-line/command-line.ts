@@ -58,7 +58,6 @@ type GlobalOptions = {
   tlsCertfile?: string
   tlsKeyfile?: string
   tlsHostnameCheck: boolean
-  allowUnencrypted?: true
 }
 
 export function parseCommandLine(argv: readonly string[], dependencies: Dependencies): Result<Parsed, Misuse> {
@@ -149,7 +148,7 @@ function globalOptions(argv: readonly string[]): Command {
     .option('--tls-certfile <file>', 'client certificate')
     .option('--tls-keyfile <file>', 'private key of the certificate')
     .option('--no-tls-hostname-check', 'skip hostname verification')
-    .option('--allow-unencrypted', 'allow an unencrypted connection to Warren 0.7')
+    .option('--allow-unencrypted', 'accepted for compatibility; has no effect')
     .option('--print-stacktrace', 'accepted for compatibility; has no effect')
     .option('--script-name <name>', 'accepted for compatibility; has no effect')
 }
@@ -228,7 +227,6 @@ function toInvocation(
     timeoutSeconds: globals.timeout,
     cookie: globals.erlangCookie,
     cookieFile: globals.cookieFile,
-    allowsUnencrypted: globals.allowUnencrypted === true,
     tls: {
       caCertFile: globals.tlsCacertfile,
       certFile: globals.tlsCertfile,

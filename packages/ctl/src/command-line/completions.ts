@@ -18,7 +18,6 @@ const GENERAL_OPTIONS: ReadonlyMap<string, boolean> = new Map([
   ['--tls-cacertfile', true],
   ['--tls-certfile', true],
   ['--tls-keyfile', true],
-  ['--allow-unencrypted', false],
   ['--longnames', false],
   ['--quiet', false],
   ['--silent', false],

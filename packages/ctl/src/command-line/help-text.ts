@@ -31,9 +31,6 @@ short            | long          | description
                                  | when it runs on this machine
                  | --no-tls-hostname-check
                                  | skip hostname verification
-                 | --allow-unencrypted
-                                 | allow an unencrypted connection to Warren 0.7
-                                 | on another machine
 `
 
 export function generalHelp(style: TextStyle, program: Program = 'ctl'): string {

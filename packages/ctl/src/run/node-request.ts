@@ -49,7 +49,6 @@ export async function findContact(invocation: Invocation, run: CtlRun): Promise<
     address: { ...location.value, expectedName },
     cookie: cookie.value,
     tls: tls.value,
-    encryption: invocation.allowsUnencrypted ? 'preferred' : 'required',
     tlsHost: location.value.tlsHost,
     clientName: clientName(run),
   })

@@ -184,7 +184,6 @@ export interface Invocation {
   readonly cookieFile: string | undefined
   /** As given; `findTls` completes them. */
   readonly tls: TlsOptions
-  readonly allowsUnencrypted: boolean
   readonly arguments: readonly string[]
   readonly columns: readonly string[]
   /** The command's own options by long name. */

@@ -106,8 +106,8 @@ export async function executeControl(options: ExecuteOptions): Promise<Result<Js
 }
 
 /**
- * Only a node of 0.7.0 reports no release. It refuses a checked command by its name, but would write the arguments to its
- * audit log, because it cannot know that they include a password.
+ * A node that reports no release is too old for checked commands. It refuses them by name, but would write the arguments to
+ * its audit log, because it cannot know that they include a password.
  */
 function requestFor(release: string | undefined, request: ControlRequest): ControlRequest {
   return release === undefined && request.command.startsWith(CHECKED_PREFIX) ? { ...request, arguments: [] } : request

@@ -63,12 +63,8 @@ export class DialSecurity {
   /** The transport with which to connect again at once, if any. */
   alternativeAfter(end: StreamEnd): Transport | undefined {
     if (this.#options.alternative !== undefined) return undefined
-    const refusal = this.#refusalIn(end)
     // A forwarded port, such as a container's, can look local to the dialer and remote to the listener.
-    if (refusal === 'requiresTls') return 'cookieTls'
-    // In the modes `allow` and `prefer`, Warren 0.7 answers with its certificate, but also accepts clear connections.
-    const mayAcceptClear = refusal === 'lacksTls' || refusal === 'requiresCertificate'
-    return mayAcceptClear && this.#options.encryption === 'preferred' ? 'clear' : undefined
+    return this.#refusalIn(end) === 'requiresTls' ? 'cookieTls' : undefined
   }
 
   /** Undefined if the connection has ended for a reason other than its security. */

@@ -46,15 +46,10 @@ export interface DialCheck {
   onFailed(error: DialError, expectedId: NodeId | undefined): void
 }
 
-/** `noAnswer`: the peer's release is not known yet. */
-export type ReleaseRefusal = { readonly kind: 'versionMismatch' | 'noAnswer'; readonly text: string }
+export type ReleaseRefusal = { readonly kind: 'versionMismatch'; readonly text: string }
 
-/** Decides whether the peer's release may be in this cluster. `done` may be called inside the call. */
-export type CheckRelease = (
-  peer: PeerIdentity,
-  target: Pick<DialOptions, 'address' | 'tlsHost'> | undefined,
-  done: (refusal: ReleaseRefusal | undefined) => void,
-) => void
+/** Returns the reason if the peer's release may not be in this cluster. */
+export type CheckRelease = (peer: PeerIdentity) => ReleaseRefusal | undefined
 
 /** The options that all dials of one node share. */
 export type NodeDialOptions = Pick<
@@ -175,12 +170,9 @@ function dialNow(options: DialOptions): Dialing {
 
   // The release is checked before the proof, so that a refused peer never takes the stream for open (VERSIONS-1).
   const prove = (stream: ByteStream, claimed: PeerIdentity, proof: Buffer): void => {
-    const checked = (refusal: ReleaseRefusal | undefined): void => {
-      if (refusal !== undefined) fail(refusal)
-      else if (!isOver) stream.send(proof)
-    }
-    if (options.checkRelease === undefined) checked(undefined)
-    else options.checkRelease(claimed, options, checked)
+    const refusal = options.checkRelease?.(claimed)
+    if (refusal === undefined) stream.send(proof)
+    else fail(refusal)
   }
 
   const onMessage: Opening['onMessage'] = (stream, message) => {

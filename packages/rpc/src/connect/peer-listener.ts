@@ -45,8 +45,8 @@ interface PeerListenerOptions {
   readonly cookie: Cookie
   /** In the mode `require`, only dialers with a certificate are accepted. */
   readonly tls?: TlsIdentity | undefined
-  /** Applies to dialers without a certificate, and is read for each connection. */
-  readonly encryption: () => Encryption
+  /** Applies to dialers without a certificate. */
+  readonly encryption: Encryption
   readonly identity: () => PeerIdentity
   readonly log: Log
   /** Why an authenticated stream is refused (the application is stopped), or undefined to accept it. */
@@ -73,22 +73,19 @@ const STREAMS_PER_CONNECTION_MAX = 16
 const REJECTED_NAMES_MAX = 100
 const TEXT_LENGTH_MAX = 300
 const REJECTED_AGAIN_MS = 600_000 // A peer that keeps trying is logged again after this time.
-const UNTIL_FLAG_TEXT = "the cluster requires encryption only after 'ctl enable_feature_flag all'"
 
 export class PeerListener {
   readonly #options: PeerListenerOptions
   readonly #net: NetServer
   readonly #server: GrpcServer
   readonly #acceptor: PeerTlsAcceptor
-  /** The unencrypted connections from other machines, by address, except those of ctl. */
-  readonly #unencrypted = new Map<string, Socket>()
   readonly #gate = new ConnectionGate({ unprovenMax: UNPROVEN_MAX, unprovenMs: HANDSHAKE_MS })
   #unprovenStreams = 0
   /**
    * Peers that were refused for their cookie or release, and have opened no stream since. Each change is logged, not each retry.
    */
   readonly #rejected = new Set<string>()
-  /** When a refused or unencrypted connection was last logged, by address and reason. */
+  /** When a refused connection was last logged, by address and reason. */
   readonly #loggedAtMs = new Map<string, number>()
 
   private constructor(options: PeerListenerOptions) {
@@ -147,11 +144,6 @@ export class PeerListener {
     return this.#gate.connections
   }
 
-  /** Closes the connections of other nodes that `encryption` no longer allows. A running command of ctl may finish. */
-  enforceEncryption(): void {
-    if (this.#options.encryption() === 'required') for (const socket of this.#unencrypted.values()) socket.destroy()
-  }
-
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#net.close(() => resolve()))
     this.#gate.closeAll()
@@ -160,11 +152,11 @@ export class PeerListener {
 
   /** Tells TLS from unencrypted connections by the first byte, and passes the socket on as if nothing had been read. */
   #dispatch(socket: Socket, firstBytes: Buffer): void {
-    const { tls, encryption, log } = this.#options
+    const { tls, encryption } = this.#options
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     const isTls = firstBytes[0] === TLS_HANDSHAKE
     const isExposed = !isTls && !isSameMachine(socket)
-    const isRefused = !isTls && (tls?.mode === 'require' || (isExposed && encryption() === 'required'))
+    const isRefused = !isTls && (tls?.mode === 'require' || (isExposed && encryption === 'required'))
     if (isRefused) {
       this.#refused(address, NO_TLS_TEXT)
       socket.on('data', () => undefined) // Unread bytes would make the system send a reset, and the refusal be lost.
@@ -172,12 +164,6 @@ export class PeerListener {
       return
     }
 
-    if (isExposed) {
-      this.#unencrypted.set(address, socket)
-      socket.once('close', () => this.#unencrypted.delete(address))
-      if (encryption() === 'preferred' && this.#isDueForLog(address, UNTIL_FLAG_TEXT))
-        log.warn('unencrypted inter-node connection accepted', { address, reason: UNTIL_FLAG_TEXT })
-    }
     socket.pause().unshift(firstBytes)
     if (isTls) this.#acceptor.accept(socket)
     else this.#server.take(socket)
@@ -236,12 +222,16 @@ export class PeerListener {
     if (purpose === 'watch') this.#gate.probeWhenIdle(stream.remoteAddress, IDLE_PROBE_MS)
     else stream.keepAlive(intervalMs, () => isSupervised?.(peer.id) === true)
     const source = stream.remoteAddress.replace(/^::ffff:|:\d+$/g, '')
-    if (purpose === 'ctl') {
-      this.#unencrypted.delete(stream.remoteAddress)
-      this.#options.guard.probedBy({ peer, source })
-    }
+    if (purpose === 'ctl') this.#options.guard.probedBy({ peer, source })
     if (purpose === 'ctl' || this.#options.refusal(purpose) !== undefined) {
       this.#respond(stream, opened, undefined)
+      return
+    }
+
+    const { guard, checkRelease } = this.#options
+    const refusal = checkRelease?.(peer)
+    if (refusal !== undefined) {
+      this.#reject(stream, refusal, peer.name)
       return
     }
 
@@ -253,18 +243,7 @@ export class PeerListener {
       },
     }
     const caller = { peer, source, isWaiting: () => isWaiting }
-    const { guard, checkRelease } = this.#options
-    guard.admit(caller, (duplicate) => {
-      if (duplicate !== undefined || checkRelease === undefined) return this.#respond(stream, opened, duplicate)
-      checkRelease(peer, undefined, (refusal) => {
-        if (!isWaiting) return
-        // A single request is no lane. Its sender may be about to join, and have no address in the name service yet.
-        if (refusal === undefined || (refusal.kind === 'noAnswer' && purpose === 'ask'))
-          this.#respond(stream, opened, undefined)
-        else if (refusal.kind === 'noAnswer') stream.abort(status.ABORTED, refusal.text)
-        else this.#reject(stream, { kind: refusal.kind, text: refusal.text }, peer.name)
-      })
-    })
+    guard.admit(caller, (duplicate) => this.#respond(stream, opened, duplicate))
   }
 
   #respond(
@@ -274,8 +253,7 @@ export class PeerListener {
   ): void {
     const { peer, purpose, id, message } = opened
     if (duplicate !== undefined) {
-      // A peer that names no process is too old to read the refusal, and would take any welcome for an acceptance.
-      if (peer.process !== undefined) stream.send(withRefusal(message, duplicate))
+      stream.send(withRefusal(message, duplicate))
       stream.abort(status.ABORTED, duplicate.text)
       return
     }

@@ -38,7 +38,6 @@ function toWire(frame: ExecuteFrame): warren.control.ControlFrame.$Properties {
           options: JSON.stringify(options),
           columns: [...(columns ?? [])],
           hasColumns: columns !== undefined,
-          takesMoreRows: true, // Without it, a node of 0.7.0 sends one row per frame.
           ...(vhost !== undefined && { vhost }),
         },
       }

@@ -51,7 +51,7 @@ async function recorded(target: TestNode, relay = { refusesTls: false }): Promis
   return { ...target, peer, traffic: () => Buffer.concat(chunks).toString('latin1') }
 }
 
-const oldNode = async (name: string) => recorded(await node(name, { encryption: () => 'off' }), { refusesTls: true })
+const oldNode = async (name: string) => recorded(await node(name, { encryption: 'off' }), { refusesTls: true })
 
 async function exchange(a: TestNode, b: TestNode): Promise<void> {
   await connect(a, b)
@@ -92,7 +92,7 @@ test.each([
   ['with encryption off on both sides', false, 'off'],
 ])('connections %s are unencrypted', async (_, isLocal, encryption) => {
   isSameMachine.mockReturnValue(isLocal)
-  const options = { encryption: () => encryption }
+  const options = { encryption }
   const [a, b] = [await node('a', options), await recorded(await node('b', options))]
   await exchange(a, b)
   expect(b.traffic()).toContain(SECRET)
@@ -137,62 +137,41 @@ test('both cookies of a rotation are accepted until it ends', async () => {
   expect(await accepted()).toEqual([false, true])
 })
 
-test('ENCRYPT-1: a refusal of TLS makes no dialer fall back unasked, and the error names the options', async () => {
+test('ENCRYPT-1: a refusal of TLS makes no dialer fall back, and the error names the cause', async () => {
   const [a, old] = [await node('a'), await oldNode('old')]
   await failToDial(a, old)
   const refused = await command(old.peer.clusterPort)
 
-  expect(refused.error).toMatchObject({ kind: 'tlsMismatch', text: expect.stringContaining('--allow-unencrypted') })
-  expect(a.log.count('cluster.encryption = false')).toBe(1)
+  expect(refused.error).toMatchObject({ kind: 'tlsMismatch', text: expect.stringContaining('an old release') })
+  expect(a.log.count('an old release')).toBe(1)
   expect(old.traffic()).not.toContain('HTTP/2')
 })
 
-test('where encryption is only preferred, an old node is reached without it and a new node with it', async () => {
-  const preferred = { encryption: () => 'preferred' }
-  const [a, old] = [await node('a', preferred), await oldNode('old')]
-  await exchange(a, old)
-  expect(await command(old.peer.clusterPort, { encryption: 'preferred' })).toMatchObject({ ok: true })
-  expect(a.log.count('warn unencrypted inter-node connection accepted')).toBe(1)
-
-  const [b, c] = [await node('b', preferred), await recorded(await node('c', preferred))]
-  await exchange(b, c)
-  expect(c.traffic()).not.toContain(SECRET)
+test.each([
+  ['cannot encrypt', () => oldNode('b'), 'rabbit@b runs a release before 3.8.0'],
+  ['names no release', () => node('b'), 'rabbit@b runs a release before 3.8.0'],
+  ['names an old release', () => node('b', { releases: { own: '3.7.2', oldest: '3.6.0' } }), 'runs Warren 3.7.2'],
+  ['runs the previous release', () => node('b', { releases: { own: '3.8.1', oldest: '3.7.0' } }), undefined],
+  ['has another cookie', () => node('b', { cookie: 'OTHER' }), undefined],
+])('VERSIONS-2: the check of a member that %s', async (_, open, reason) => {
+  const [a, b] = [await node('a', { releases: { own: '3.9.0', oldest: '3.8.0' } }), await open()]
+  expect(await a.endpoint.processes.releases.checkMember(b.peer)).toEqual(reason && expect.stringContaining(reason))
 })
 
 test('ENCRYPT-2: an unencrypted connection from another machine is refused before the node names itself', async () => {
-  const [old, a] = [
-    await node('old', { encryption: () => 'off' }),
-    await recorded(await node('a'), { refusesTls: true }),
-  ]
+  const [old, a] = [await node('old', { encryption: 'off' }), await recorded(await node('a'), { refusesTls: true })]
   await failToDial(old, a)
   expect(a.traffic()).not.toContain('rabbit@a')
   expect(a.log.count('the other side does not use TLS, and this node requires it')).toBe(1)
 })
 
 test('a dialer that begins without encryption uses it for a node that requires it', async () => {
-  const [a, b] = [await node('a', { encryption: () => 'off' }), await recorded(await node('b'))]
+  const [a, b] = [await node('a', { encryption: 'off' }), await recorded(await node('b'))]
   await exchange(a, b)
   for (let i = 0; i < 20; i += 1) {
     isSameMachine.mockImplementation((socket) => socket.remotePort === b.peer.clusterPort) // A published port.
     expect(await command(b.peer.clusterPort)).toMatchObject({ ok: true })
   }
-  expect(b.traffic()).not.toContain(SECRET)
-})
-
-test('enforcing encryption replaces the unencrypted lanes, and lets a running command finish', async () => {
-  let encryption = 'preferred'
-  const execute = async () => {
-    encryption = 'required'
-    b.endpoint.enforceEncryption()
-    return { kind: 'ok' }
-  }
-  const a = await node('a', { encryption: () => 'off' })
-  const b = await recorded(await node('b', { encryption: () => encryption, handler: { execute } }))
-  await connect(a, b)
-  expect(await command(b.endpoint.port, { encryption: 'off' })).toMatchObject({ ok: true })
-
-  await until(() => a.data.events.includes('down id-b'), 'the end of the unencrypted lane')
-  await exchange(a, b)
   expect(b.traffic()).not.toContain(SECRET)
 })
 
@@ -208,10 +187,10 @@ test.each([
   expect(a.traffic() + b.traffic()).not.toContain(SECRET)
 })
 
-test.each(['required', 'preferred', 'off'])(
+test.each(['required', 'off'])(
   'the cookie does not replace a required certificate (encryption: %s)',
   async (encryption) => {
-    const a = await node('a', { tls: inMode('require'), encryption: () => encryption })
+    const a = await node('a', { tls: inMode('require'), encryption })
     const { error } = await command(a.endpoint.port, { encryption })
     expect(error).toMatchObject({
       kind: 'tlsMismatch',

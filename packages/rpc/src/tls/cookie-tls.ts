@@ -11,10 +11,9 @@ import { CERTIFICATE_REQUIRED_TEXT } from './tls-texts.ts'
  * Whether connections between machines may be unencrypted, unless certificates are in use.
  *
  * - `required`: never.
- * - `preferred`: if the other side cannot encrypt them, like Warren 0.7.
  * - `off`: unless the other side requires encryption.
  */
-export type Encryption = 'required' | 'preferred' | 'off'
+export type Encryption = 'required' | 'off'
 
 /** The hash of such a key is SHA-256 (RFC 8446 §4.2.11). The empty `ca` replaces the system's CAs. */
 export const COOKIE_CONTEXT: SecureContextOptions = {

@@ -11,8 +11,7 @@ export const NO_CERTIFICATE_TEXT = 'the other side has no certificate, and this 
 export const NO_COOKIE_KEY_TEXT = 'the other side may expect a certificate, and this node has none'
 export const CERTIFICATE_REQUIRED_TEXT = 'the node requires a certificate, and this side has none'
 export const CANNOT_ENCRYPT_TEXT =
-  'the node runs Warren 0.7 or earlier, which cannot encrypt with the cookie. Upgrade it, or allow an unencrypted connection: ' +
-  'a joining node needs cluster.encryption = false, and ctl needs --allow-unencrypted'
+  'the node runs an old release of Warren, which cannot encrypt with the cookie. Upgrade it, or use the ctl of its release'
 
 const CERTIFICATE_ERRORS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'its certificate has expired',

@@ -60,8 +60,6 @@ export interface Identity {
   readonly messageLogId?: NodeId
   /** The release whose feature flags were all enabled when the node last started (VERSIONS-2). */
   readonly upgradedTo?: string
-  /** The node's cluster has enabled the feature flag that ends unencrypted connections (ENCRYPT-3). */
-  readonly requiresEncryption?: true
   /** The node has joined or rejoined a cluster, but has not received its metadata yet. */
   readonly lacksMetadata?: boolean
   /** The Raft state belongs to a lineage that the node has left, and must be removed before the next start. */

@@ -29,8 +29,6 @@ export interface InterNode {
   readonly advertisedHost: string
   /** Changes the identity and closes the streams of the previous one. */
   identify(self: PeerIdentity): void
-  /** Closes the other nodes' connections that `encryptionFor` no longer allows. */
-  enforceEncryption(): void
 }
 
 /** This node's description for the cluster. */

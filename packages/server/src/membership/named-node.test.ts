@@ -41,7 +41,7 @@ const ENTRY_POINTS = {
     await executeControl({ address, cookie, clientName: 'ctl', request, timeoutMs: 30_000, onRow() {} })
   },
   'peer discovery': (name) =>
-    probePeer({ cookie: new Cookie(cookie), encryption: () => 'required', self: SELF, ownPort: 1 }, name),
+    probePeer({ cookie: new Cookie(cookie), encryption: 'required', self: SELF, ownPort: 1 }, name),
   join_cluster: async (name) => (await membership()).join(name, 'disc'),
   update_cluster_nodes: async (name) => (await membership()).updateContacts(name),
 }

@@ -3,7 +3,7 @@ import type { FormationConfig } from '@warren/config'
 import { FORMATION_STATE, type FormationState } from '@warren/control'
 import { type NodeName, ok, type Result } from '@warren/kernel'
 import { type NameService, SystemNames } from '@warren/platform'
-import type { Cookie, EncryptionPolicy } from '@warren/rpc'
+import type { Cookie, Encryption } from '@warren/rpc'
 import { type ControlFailure, executeControl, findNode, type TlsIdentity } from '@warren/rpc/client'
 import type { DiscoveredPeers, PeerState } from '../lifecycle/formation/formation-rules.ts'
 import { discoverInDns } from './dns-discovery.ts'
@@ -23,7 +23,7 @@ export async function discoverPeers(
 interface ProbeOptions {
   readonly cookie: Cookie
   readonly tls: TlsIdentity | undefined
-  readonly encryption: EncryptionPolicy
+  readonly encryption: Encryption
   readonly self: NodeName
   /** This node's inter-node port, on which the peer can probe it in return. */
   readonly ownPort: number
@@ -41,7 +41,7 @@ export async function probePeer(
     address: { host, port, expectedName: name }, // The rules of formation compare whole names.
     cookie: cookie.secret,
     tls,
-    encryption: encryption('outgoing'),
+    encryption,
     tlsHost,
     clientName: self,
     request: { command: FORMATION_STATE, arguments: [], options: { caller: `${self}:${ownPort}` } },

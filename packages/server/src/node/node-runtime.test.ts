@@ -97,7 +97,6 @@ async function open(settings = '', contacts: readonly Peer[] = []): Promise<void
     probePeer: async () => ({ kind: 'silent', reason: '', responds: false }),
     interNode: {
       processes: { guard: { duplicates: () => [] } },
-      enforceEncryption: () => endpoint.enforceEncryption(),
       control: endpoint.control,
       data: endpoint.data,
       port: endpoint.port,

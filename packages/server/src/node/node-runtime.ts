@@ -60,7 +60,6 @@ import { openGroupFolders } from '../lifecycle/removal/group-disks.ts'
 import { OwnData } from '../lifecycle/removal/own-data.ts'
 import { savedOnDisk } from '../lifecycle/removal/saved-on-disk.ts'
 import { readStoredMetadata } from '../lifecycle/removal/stored-metadata.ts'
-import { requireEncryptionWithFlag } from '../membership/encryption.ts'
 import { askForcedStart, type ForcedStartFiles, takeForcedStart } from '../membership/forced-start.ts'
 import { type InterNode, localMember } from '../membership/identity.ts'
 import { checkMemberReleases, recordUpgrade } from '../membership/member-releases.ts'
@@ -408,7 +407,6 @@ export class NodeRuntime implements NodeControl {
       data: interNode.data,
       onMetadata: (service) => {
         options.onMetadata(service)
-        requireEncryptionWithFlag(service, this.#identity, this.#options)
         service.onMembers(onMembers)
         service.onEvents((events) => this.#logDeletions(events, options.forced?.forget ?? []))
         service.onPartition((event) => {

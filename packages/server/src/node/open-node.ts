@@ -18,7 +18,7 @@ import {
   type ControlReply,
   type ControlRequest,
   Cookie,
-  type EncryptionPolicy,
+  type Encryption,
   type Json,
   PeerEndpoint,
   type TlsIdentity,
@@ -27,7 +27,6 @@ import type { ClientCertificates } from '../application/listener-table.ts'
 import { AuditLog } from '../auditing/audit-log.ts'
 import { type Identity, readIdentity, writeIdentity } from '../lifecycle/identity-file.ts'
 import type { IdentityFiles } from '../lifecycle/identity-store.ts'
-import { encryptionFor } from '../membership/encryption.ts'
 import { type InterNode, newIdentity } from '../membership/identity.ts'
 import { NodeCookie } from '../membership/node-cookie.ts'
 import { probePeer } from '../membership/peer-discovery.ts'
@@ -81,7 +80,7 @@ export async function openNode(dependencies: NodeDependencies): Promise<OpenNode
   const identity = await ownIdentity(dependencies)
   // The endpoint, the commands and the runtime depend on each other, so these parts are set later.
   const parts: { commands?: ControlCommands; runtime?: NodeRuntime; setupLink?: SetupLink | undefined } = {}
-  const encryption = encryptionFor(config, () => parts.runtime?.identity ?? identity)
+  const encryption = config.encryptsInterNode ? 'required' : 'off'
   const endpoint = await openEndpoint({ ...dependencies, cookie, encryption }, identity, parts)
   const otherListeners: ListenerSnapshot[] = []
   const audit = config.auditDirectory ? new AuditLog(config.auditDirectory, config.nodeName, log) : undefined
@@ -188,7 +187,6 @@ function interNodeOf(
     processes,
     advertisedHost: nodeHost(self),
     identify,
-    enforceEncryption: () => endpoint.enforceEncryption(),
     // The certificate is renewed while the port is open.
     get expiry() {
       return tls && { expiresAtMs: tls.expiresAtMs, expiringSubject: tls.expiringSubject }
@@ -206,7 +204,7 @@ async function openEndpoint(
     additionalNodes,
     firstNode,
     process,
-  }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie; readonly encryption: EncryptionPolicy },
+  }: Omit<NodeDependencies, 'cookie'> & { readonly cookie: Cookie; readonly encryption: Encryption },
   { id, name, incarnation }: Identity,
   parts: { readonly commands?: ControlCommands; readonly runtime?: NodeRuntime },
 ): Promise<PeerEndpoint> {
