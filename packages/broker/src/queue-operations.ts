@@ -188,8 +188,8 @@ export interface ActivityTimes {
 
 interface StreamStatistics {
   readonly segments: number
-  /** Absent if the leader runs 0.7, whose size limit counts the oldest segment too. */
-  readonly oldestSegmentBytes?: number
+  /** The size limit does not count the oldest segment. */
+  readonly oldestSegmentBytes: number
   readonly diskBytes: number
   readonly firstOffset: number
   /** The offset after the last committed message. */

@@ -58,7 +58,7 @@ export const STREAM_FAULTS: readonly PlantedFault[] = [
   {
     name: 'stream/full-stream-refuses-saved-messages',
     file: `${BROKER}/salvage/file-plan.ts`,
-    original: ' + (oldestSegmentBytes ?? 0)',
+    original: ' + oldestSegmentBytes',
     faulty: '',
     test: 'packages/sim/src/sites/saved-limits.test.ts',
   },

@@ -186,39 +186,6 @@ describe('answers (PRODUCER-2)', () => {
     expect(sent.map(({ sequence }) => sequence)).toEqual([1, 1])
   })
 
-  test('a leader of 0.7.0 stores no batch ahead of a refused one (PRODUCER-10)', () => {
-    const { node, producer, sent } = setUp()
-    node.metadata.current.featureFlags.clear()
-    const stored = []
-    let lastRefused = 0
-    /** As 0.7.0 does, it remembers a refused batch's sequence, but not its `oldest`. */
-    const lead = (failureCount: number): void => {
-      const answers = sent.splice(0).map(({ sequence, oldest }, position) => {
-        const isRefused = position < failureCount || oldest <= lastRefused
-        if (isRefused) lastRefused = sequence
-        else stored.push(sequence)
-        return () => (isRefused ? producer.refused(sequence, 'why') : producer.committed(sequence))
-      })
-      for (const answer of answers) answer()
-    }
-    const publish = (): void => {
-      producer.publish(Object.assign(messageOf(), { mayWait: true }))
-      producer.seal()
-    }
-    for (let i = 0; i < 3; i += 1) publish()
-    lead(3)
-
-    producer.check(0)
-    publish()
-    lead(1)
-    for (let checks = 0; checks < 2; checks += 1) {
-      producer.check(0)
-      lead(0)
-    }
-
-    expect(stored).toEqual([1, 2, 3, 5])
-  })
-
   test('a refusal does not visit all earlier batches', () => {
     const { producer, link } = setUp()
     const count = 1_000

@@ -19,8 +19,6 @@
  * window is full. It is alone in its batch, and its copies are paced (`CopyWindow`).
  * PRODUCER-9 The batches that `mayWait` have no publishing ids, so they outlast every refusal. They are sent
  * again at each check, with their own sequences, until the leader can store them and counts this node as running.
- * PRODUCER-10 A leader of 0.7.0 may refuse one of those batches and store the next, so that the first would pass for a
- * duplicate. So before the flag only the oldest batch may pass the earlier refusals, and the others once it is committed.
  *
  * The batches are in memory only: if this node crashes, none of them was confirmed.
  */
@@ -29,7 +27,7 @@ import type { ConfirmParts, PartFailure, PublisherClaimant, QueueError, StreamDo
 import { deferPart, LEADERLESS_MS_MAX, PendingParts } from '@warren/broker'
 import { ByteWriter, ChunkBuilder, chunkEntries, isSubBatch, readU32, readU64, type TrackingEntry } from '@warren/codec'
 import { type Cause, fail, type MessageRef, ok } from '@warren/kernel'
-import { hasCapability, INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
+import { INTERNAL_STREAM_STATES, isBelowMinimum } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import { FlowGate } from '@warren/resources'
 import { type Batch, causeOfRefusal } from '../protocol/stream-messages.ts'
@@ -107,8 +105,6 @@ export class StreamProducer {
   #refusalText = ''
   /** PRODUCER-9. This node knows of all refusals below this sequence, which no batch has. */
   #resentAt = 0
-  /** PRODUCER-10. The batch that was resent ahead of the others, until none of them is left or one is committed. */
-  #trialSequence = 0
   /** When a tick first found the stream without a leader or a majority. */
   #stalledSinceMs: number | undefined = undefined
   /** `refusing`: writes fail until the stream has a leader and a majority again (PRODUCER-2). */
@@ -286,7 +282,6 @@ export class StreamProducer {
     // The buffer of a failed batch is not reused, because a leader on this node may still read it.
     for (const { pooled } of answered) if (pooled !== undefined) this.#pool.buffers.release(pooled)
     this.#answered = Math.max(this.#answered, sequence)
-    if (sequence > this.#trialSequence || this.#unanswered.length === 0) this.#trialSequence = 0
     this.#confirms.settle(sequence)
     this.#release(answered, undefined)
   }
@@ -315,19 +310,12 @@ export class StreamProducer {
     this.#failAllButWaiting(this.#refusalText) // The leader refuses every batch that was sealed since the first refusal.
     this.#hasRefused = false
     this.#sequence += 1
-
-    const first = this.#unanswered[0]?.message.sequence ?? 0
-    const hasPassedTrial = this.#trialSequence > 0 && first > this.#trialSequence
-    const mayAllPass = hasPassedTrial || hasCapability(this.#node.metadata.current.featureFlags, 'resentStreamBatches')
-    this.#trialSequence = mayAllPass ? 0 : first
-    this.#resentAt = mayAllPass ? this.#sequence : 0
+    this.#resentAt = this.#sequence
 
     const returns = ownReturns(this.#node)
     this.sender.answered(this.#unanswered)
-    this.#unanswered = this.#unanswered.map((batch, position) => {
-      const oldest = mayAllPass || position === 0 ? this.#sequence : first
-      return { ...batch, message: { ...batch.message, oldest, returns } }
-    })
+    const oldest = this.#sequence
+    this.#unanswered = this.#unanswered.map((batch) => ({ ...batch, message: { ...batch.message, oldest, returns } }))
     for (const batch of this.#unanswered) this.sender.send(batch)
   }
 

@@ -26,7 +26,6 @@ class Leader {
   readonly sent = []
   readonly admitted = []
   isFull = false
-  comparesFilters = true
   coordinator: GroupCoordinator
   #uncommitted = []
   readonly host = {
@@ -57,7 +56,6 @@ class Leader {
     this.coordinator = new GroupCoordinator(this.host, {
       timers: this.time,
       isDown: (node, incarnation) => this.down.has(`${node} ${incarnation}`),
-      comparesFilters: () => this.comparesFilters,
       closed: (coordinator) => this.closed.push(coordinator),
     })
   }
@@ -525,27 +523,17 @@ describe('members with different filters (GROUP-8)', () => {
 
   test('a cancelled member keeps its partitions until it has left, so that their coordinators cancel no successor', () => {
     const leader = new Leader()
-    leader.comparesFilters = false
-    leader.hello('a', member(1, { ...EU, ...share() }))
-    leader.hello('b', member(2, { ...US, ...share() }))
-    leader.comparesFilters = true
+    leader.hello('a', member(1, { ...EU, ...share(['p']) }))
+    expect(leader.hello('b', member(2, { ...US, ...share(['q']) }))).toEqual(['b2 otherFilter'])
+    leader.time.advance(60_000)
 
-    expect(leader.report('a', member(1, { ...EU, ...share(['p']) }))).toEqual(['b2 otherFilter'])
+    expect(leader.report('a', member(1, { ...EU, ...share(['p']) }))).not.toContain('a1 assign pq')
     expect(leader.report('b', member(2, { ...US, ...share(), isLeaving: true }))).toContain('a1 assign pq')
   })
 
   test('a single active consumer is not compared', () => {
     const leader = new Leader()
     leader.hello('a', member(1))
-
-    expect(leader.request('position', US).refusal).toBeUndefined()
-    expect(leader.hello('b', member(2, US))).toEqual([])
-  })
-
-  test('are accepted until the feature flag is enabled', () => {
-    const leader = new Leader()
-    leader.comparesFilters = false
-    leader.hello('a', member(1, EU))
 
     expect(leader.request('position', US).refusal).toBeUndefined()
     expect(leader.hello('b', member(2, US))).toEqual([])

@@ -47,7 +47,6 @@ interface CoordinatorDependencies {
   readonly commits: CommitCoordinators
   /** Whether the cluster has declared this incarnation of the node down. */
   isDown(node: NodeId, incarnation: number): boolean
-  comparesFilters(): boolean
   closed(coordinator: GroupCoordinator): void
 }
 
@@ -251,7 +250,7 @@ export class GroupCoordinator implements StreamCoordinator {
       reading.find((member) => isSame(member, holder)) ??
       reading.find(({ assigned }) => assigned.length > 0) ??
       reading[0]
-    return first !== undefined && this.#dependencies.comparesFilters() ? first.report.filterDigest : undefined
+    return first?.report.filterDigest
   }
 
   #cancelOtherFilters(group: string, members: readonly Member[]): void {

@@ -12,7 +12,7 @@ import type {
 } from '@warren/broker'
 import type { MetadataAccess } from '@warren/cluster'
 import { type Clock, type NodeId, ok, type Timer, type Timers } from '@warren/kernel'
-import { hasCapability, hasEnded } from '@warren/model'
+import { hasEnded } from '@warren/model'
 import { type ClaimIdentity, type ClaimSink, GroupClaim } from './group-claim.ts'
 import { GroupCoordinator } from './group-coordinator.ts'
 import { GroupLink, type LinkedMember } from './group-link.ts'
@@ -76,7 +76,6 @@ export class StreamGroups {
       timers: this.#dependencies.timers,
       commits: this.#dependencies.commits,
       isDown: (node, incarnation) => this.#isDown(node, incarnation),
-      comparesFilters: () => hasCapability(this.#dependencies.metadata.current.featureFlags, 'equalGroupFilters'),
       closed: (closed) => this.#coordinators.delete(closed),
     })
     this.#coordinators.add(coordinator)

@@ -27,11 +27,11 @@ test('beyond the limit, the least recently used claim is deleted', () => {
 })
 
 test.each([
-  [{}, { claim: 'own', isClaimUnstored: true }, true],
-  [{ p: 'later' }, { claim: 'own', isClaimUnstored: true }, false],
+  [{ p: 'own' }, { claim: 'own' }, true],
+  [{ p: 'later' }, { claim: 'own' }, false],
   [{}, { claim: 'evicted' }, false],
   [{ p: 'later' }, {}, true],
-])('with the claims %j, a batch with %j is admitted: %s (PUBLISHER-1, PUBLISHER-3)', (claims, more, isAdmitted) => {
+])('with the claims %j, a batch with %j is admitted: %s (PUBLISHER-1)', (claims, more, isAdmitted) => {
   expect(fenceWith(claims).admits('b', batch(1, 1, { publisher: 'p', ...more }))).toBe(isAdmitted)
 })
 

@@ -5,8 +5,6 @@
  * has the claim under which it was sealed. The sequence that a publisher reads after its claim is therefore final.
  * PUBLISHER-2 An answer stands for all earlier batches of its node, and may get lost. So every answer names the node's fenced
  * claims, until the node has no unanswered batch of them.
- * PUBLISHER-3 A node of 0.7.0 can have a publisher that connected before the cluster stored claims, so the log does not have
- * its claim. Such a claim is valid until the log has another.
  */
 
 import type { TrackingEntry } from '@warren/codec'
@@ -36,12 +34,11 @@ export class PublisherFence {
   }
 
   /** PUBLISHER-1. Call it for every batch, also for one that is resent. */
-  admits(from: NodeId, { publisher, claim, isClaimUnstored, incarnation, sequence, oldest }: Batch): boolean {
+  admits(from: NodeId, { publisher, claim, incarnation, sequence, oldest }: Batch): boolean {
     this.#forgetAnswered(from, { incarnation, sequence: oldest })
     if (claim === undefined) return true
 
     const name = PREFIX + publisher
-    if (isClaimUnstored === true && this.#states.get(name) === undefined) return true
     if (this.#states.get(name) === claim) {
       this.#use(name)
       return true

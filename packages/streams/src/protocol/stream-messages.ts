@@ -35,8 +35,6 @@ export interface Batch {
   readonly publisher: string
   /** The claim of the publisher's name that the entries need (PUBLISHER-1), if any. */
   readonly claim?: string | undefined
-  /** Only from a node of 0.7.0: the log does not have the claim (PUBLISHER-3). */
-  readonly isClaimUnstored?: true | undefined
   /** The publisher's ascending u64 ids, one for each entry, in base64. */
   readonly ids: string
   /** The user who stores the offsets in this batch, if any. */

@@ -81,8 +81,8 @@ async function removedBy(
   const statistics = await ask<QueueStatistics>((done) => stream.statistics(done))
   if (statistics === undefined) return undefined
   // Retention removes the oldest segment once the later ones hold the limit.
-  const { firstOffset = 0, segments = 1, oldestSegmentBytes } = statistics.stream ?? {}
-  const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady + (oldestSegmentBytes ?? 0))
+  const { firstOffset = 0, segments = 1, oldestSegmentBytes = 0 } = statistics.stream ?? {}
+  const freeBytes = Math.max(0, bytesMax - statistics.messageBytesReady + oldestSegmentBytes)
   if (storedBytesOf(entries) <= freeBytes) return 'none'
 
   // The entries that another replica or an earlier attempt has sent need no space (REPUBLISH-1, REPUBLISH-3).
@@ -97,8 +97,8 @@ async function removedBy(
   const newerBytes = await newer.bytesFromFirst(firstOffset)
   if (newerBytes === undefined) return undefined
 
-  // The newest bytes stay, up to the limit. A leader that runs 0.7 may keep far less.
-  const keptBytes = oldestSegmentBytes === undefined ? 0 : bytesMax - segments * SEGMENT_OVERHEAD_BYTES
+  // The newest bytes stay, up to the limit.
+  const keptBytes = bytesMax - segments * SEGMENT_OVERHEAD_BYTES
   return newerBytes > 0 && newerBytes + neededBytes > keptBytes ? 'newer' : 'older'
 }
 
