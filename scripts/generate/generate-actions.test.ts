@@ -131,8 +131,8 @@ const COMMANDS = {
   "RabbitMQ's wording of a health check, a missing stream or an unknown node": `
     check_if_any_zone_is_critical compact_stream reset_stream_publisher transfer_leader truncate_stream`,
   'streamed data or progress': `
-    backup backup_written list_backup restore cancel_scheduled_messages move_messages move_messages_strict redrive
-    restore_dropped restore_dropped_strict`,
+    backup backup_written list_backup restore cancel_scheduled_messages move_messages redrive
+    restore_dropped`,
   'authentication itself': 'rotate_cookie',
   'changes a data directory without any node, so no action can run it': 'detach_copy',
   'declared by an action, but also runs while the application is starting': 'promote_standby',

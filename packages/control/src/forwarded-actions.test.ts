@@ -63,7 +63,7 @@ const RELEASED_QUERIES: readonly { readonly kind: string; readonly [field: strin
     isLimited: false,
   })),
   {
-    kind: 'moveFirstMatching',
+    kind: 'moveRange',
     uid: 7,
     ...ORDER,
     select: { kind: 'first', count: 1, filter: FILTER },

@@ -76,7 +76,6 @@ interface Eviction {
  */
 type TakeoverAnswer = Eviction | 'finishing'
 
-/** A node of 0.7 ignores `isWithdrawn`, and keeps the fence. */
 type FenceRequest = { readonly key: string; readonly connectedMs: number; readonly isWithdrawn?: true }
 
 export class MqttService implements BrokerExtension, ClientRegistry {

@@ -91,7 +91,7 @@ export function actionCommand<Schema extends z.ZodObject, Output>(
     async run(context) {
       const { app, request } = context
       const command = commands.find((one) => requestNames(one).includes(request.command)) ?? first
-      const intent = context.intent ?? olderIntent(command, request)
+      const intent = context.intent ?? uncheckedIntent(command, request)
       const stale = command.catchesUp === undefined && intent.kind === 'run' ? [] : await catchUp(app)
       const { input, queue } = await recordingRefusal(context, async () => {
         checkRequest(untyped, command, request)
@@ -142,8 +142,8 @@ export async function runRecordingRefusal(
   return reply
 }
 
-/** An older ctl sends `--dry-run` under the plain name. Only a command that declares the option handles it itself. */
-function olderIntent({ options = [] }: CommandDeclaration, request: ControlRequest): Intent {
+/** `--dry-run` under the plain name must never run the action. Only a command that declares the option handles it itself. */
+function uncheckedIntent({ options = [] }: CommandDeclaration, request: ControlRequest): Intent {
   const isDeclared = options.some(({ flags }) => flags === '--dry-run')
   return { kind: !isDeclared && flagOption(request, 'dry-run') ? 'dryRun' : 'run' }
 }

@@ -5,10 +5,6 @@ import { CommandRefusal, type ControlCommand, done, flagOption, textOption } fro
 import { invalidOption, refused, usage } from './failures.ts'
 
 export function withoutPrefix(request: ControlRequest): ControlRequest {
-  // The ctl of 0.7.0 sends `change_queue --dry-run` under this name.
-  if (request.command === 'check_queue_change') {
-    return { ...request, command: 'change_queue', options: { ...request.options, 'dry-run': true } }
-  }
   return request.command.startsWith(CHECKED_PREFIX)
     ? { ...request, command: request.command.slice(CHECKED_PREFIX.length) }
     : request

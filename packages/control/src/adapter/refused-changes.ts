@@ -29,7 +29,6 @@ export const COMMAND_CHANGES: Readonly<Record<string, CommandChange>> = {
   purge_queue: { action: 'purge', kind: 'queue' },
   truncate_stream: { action: 'purge', kind: 'queue', detail: 'truncation' },
   move_messages: MOVE,
-  move_messages_strict: MOVE,
   redrive: MOVE,
   change_queue: { ...QUEUE, detail: 'name or arguments' },
   spread_queue: { ...QUEUE, detail: 'spread' },

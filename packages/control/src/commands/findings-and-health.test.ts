@@ -127,7 +127,7 @@ test('the metrics count weaker guarantees', async () => {
 })
 
 test('stopped shovels and federation links are findings, and can be muted', async () => {
-  const common = { vhost: '/', reason: 'refused', sinceMs: 5, isBlocked: false }
+  const common = { vhost: '/', reason: 'refused', sinceMs: 5, isBlocked: false, nackedSinceMs: null }
   node.running.shovelStatuses = [
     { ...common, name: 'fine', state: 'running' },
     { ...common, name: 'stopped', state: 'terminated' },

@@ -25,30 +25,30 @@ test('what the node sends in parts is one file', async () => {
   })
 })
 
-const NOT_JSON = fail({
-  kind: 'commandFailed',
-  exitCode: 65,
-  text: 'Error:\nFailed to deserialise input (format: JSON)',
-})
-const isPacked = (request: ControlRequest) => request.arguments[0]?.startsWith('gzip:')
+/** The documents in a request: the text itself, or the packed parts of one file. */
+function documentsIn({ arguments: [text = ''] }: ControlRequest): object[] {
+  if (!text.startsWith('gzip:')) return [JSON.parse(text)]
+  const [, ...parts] = String(gunzipSync(Buffer.from(text.slice(5), 'base64')))
+    .trimEnd()
+    .split('\n')
+  return parts.map((part) => JSON.parse(part))
+}
 
-/** The node has release 0.7.0, which cannot read packed files. */
 async function imported(text: string | Buffer | undefined) {
   const requests: ControlRequest[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'import_definitions', 'd.json'],
     definitionFiles: filesWith(() => text),
     async executeControl({ request, onRow }) {
-      if (isPacked(request)) return NOT_JSON
       requests.push(request)
       onRow(null)
       return ok(undefined)
     },
   })
-  return { ...outcome, requests: requests.map((request) => JSON.parse(request.arguments[0] ?? '') as object) }
+  return { ...outcome, requests: requests.flatMap(documentsIn) }
 }
 
-test('a file that is too large for one request is sent to an older node in parts, in the order of import', async () => {
+test('a file that is too large for one request is packed in parts, in the order of import', async () => {
   const queues = Array.from({ length: 1_500 }, (_, i) => ({ name: `q${i}`, padding: 'x'.repeat(6_000) }))
   const { exitCode, out, requests } = await imported(
     JSON.stringify({ queues, vhosts: [{ name: 'v' }], rabbit_version: '4' }),
@@ -90,21 +90,19 @@ test('the files of a folder are sent in one request', async () => {
   expect(sent).toEqual(['"d/a"\n{"n":9007199254740993}\n"d/b.json"\n{}\n'])
 })
 
-test('an older node gets the files of a folder in order with exact numbers, and an error names its file', async () => {
-  const contents: Record<string, string> = { 'd/README': 'text', 'd/a': '{"n":9007199254740993}', 'd/b.json': '{}' }
+test('a single file is sent with exact numbers, and an error names it', async () => {
+  const contents: Record<string, string> = { 'd/README': 'text', 'd/a': '{"n":9007199254740993}' }
   const sent: string[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'import_definitions', 'd'],
     definitionFiles: { ...filesWith((file) => contents[file]), filesIn: () => Object.keys(contents) },
     async executeControl({ request }) {
-      if (isPacked(request)) return NOT_JSON
-      const isFirst = sent.push(...request.arguments) === 1
-      return isFirst ? ok(undefined) : fail({ kind: 'commandFailed', exitCode: 65, text: 'Error:\nwhy' })
+      sent.push(...request.arguments)
+      return fail({ kind: 'commandFailed', exitCode: 65, text: 'Error:\nwhy' })
     },
   })
-  expect(sent).toEqual(['{"n":9007199254740993}', '{}'])
-  expect(outcome).toMatchObject({ exitCode: 65, err: expect.stringContaining('d/b.json: why') })
-  expect(outcome.err).toContain('The first 1 of 2 parts were applied.')
+  expect(sent).toEqual(['{"n":9007199254740993}'])
+  expect(outcome).toMatchObject({ exitCode: 65, err: expect.stringContaining('d/a: why') })
   expect(outcome.err).toContain('d/README is skipped')
 })
 

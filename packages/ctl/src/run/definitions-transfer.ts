@@ -119,7 +119,7 @@ async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): R
   }
   const [first] = files
   if (first === undefined) return commandFailed(EXIT_BAD_DATA, `Error:\nthe folder ${path} has no definitions`)
-  if (files.length === 1 && first.parts.length === 1) return importInParts(files, options, run)
+  if (files.length === 1 && first.parts.length === 1) return importWhole(first, options, run)
 
   const lines = files.flatMap(({ file, parts }) => [JSON.stringify(file), ...parts])
   const packed = `gzip:${gzipSync(Buffer.concat(lines.map((line) => Buffer.from(`${line}\n`)))).toString('base64')}`
@@ -127,32 +127,19 @@ async function importFrom(path: string, options: ExecuteOptions, run: CtlRun): R
     const text = `the definitions exceed ${(PACKED_BYTES_MAX / 4) * 3} bytes when compressed: split them, and import each part`
     return commandFailed(EXIT_BAD_DATA, `Error:\n${text}`)
   }
-  const outcome = await run.executeControl({ ...options, request: { ...options.request, arguments: [packed] } })
-  // A node of 0.7.0 takes the packed files for malformed JSON, and changes nothing.
-  const isOlderNode =
-    !outcome.ok &&
-    outcome.error.kind === 'commandFailed' &&
-    /^(?:Error:\n)?Failed to deserialise input/.test(outcome.error.text)
-  return isOlderNode ? importInParts(files, options, run) : outcome
+  return run.executeControl({ ...options, request: { ...options.request, arguments: [packed] } })
 }
 
-async function importInParts(files: readonly FileParts[], options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
-  const requests = files.flatMap(({ file, parts }) => parts.map((part) => ({ file, part })))
-  for (const [at, { file, part }] of requests.entries()) {
-    const outcome = await run.executeControl({
-      ...options,
-      request: { ...options.request, arguments: [part] },
-      onRow: (row) => {
-        if (at === 0 || row !== null) options.onRow(row)
-      },
-    })
-    if (outcome.ok && at < requests.length - 1) continue
-    if (outcome.ok || outcome.error.kind !== 'commandFailed') return outcome
-    const { exitCode, text } = outcome.error
-    const applied = at === 0 ? '' : `\nThe first ${at} of ${requests.length} parts were applied.`
-    return commandFailed(exitCode, `${text.replace(/^(?:Error:\n)?/, () => `Error:\n${file}: `)}${applied}`)
-  }
-  return ok(undefined)
+/** Sends a file that has only one part. An error names the file. */
+async function importWhole({ file, parts }: FileParts, options: ExecuteOptions, run: CtlRun): ReturnType<Execute> {
+  const outcome = await run.executeControl({ ...options, request: { ...options.request, arguments: parts } })
+  if (outcome.ok) return ok(undefined)
+  if (outcome.error.kind !== 'commandFailed') return outcome
+  const { exitCode, text } = outcome.error
+  return commandFailed(
+    exitCode,
+    text.replace(/^(?:Error:\n)?/, () => `Error:\n${file}: `),
+  )
 }
 
 /** Each part repeats the fields that identify the exporter. The first part has all fields that are not sections. */

@@ -245,7 +245,7 @@ export const OVERVIEW = 'overview'
 type Sum = (pick: (one: NodeTotals) => number) => number
 
 export function lengthsOf(sum: Sum): Counters {
-  const inStreams = sum((one) => one.streamMessages ?? 0)
+  const inStreams = sum((one) => one.streamMessages)
   const ready = sum((one) => one.messagesReady) + inStreams
   const unacknowledged = sum((one) => one.messagesUnacknowledged)
   return { messages: sum(messagesIn) + inStreams, messages_ready: ready, messages_unacknowledged: unacknowledged }

@@ -80,8 +80,8 @@ export class Wills {
   readonly #publisher: NodePublisher
   readonly #fences: WillFences
   readonly #copies: WillCopies
-  /** The answer is true if the client is connected, and otherwise the node's `fenceMs`, or false from a node of 0.7. */
-  readonly #isConnected: BatchedRequest<string, boolean | number>
+  /** The answer is true if the client is connected, and otherwise the node's `fenceMs`. */
+  readonly #isConnected: BatchedRequest<string, true | number>
   /** By client. */
   readonly #own = new Map<string, OwnWill>()
   /** By client, in the order of `atMs`: the next check of each will that lacks its permission. */

@@ -7,7 +7,6 @@ import {
   type ChangeEntry,
   type ChangeFacts,
   changeFacts,
-  missingFlagFor,
   OBJECT_KINDS,
   type ObjectKind,
   parseIsoTime,
@@ -32,6 +31,7 @@ export type ChangeReport = {
   readonly changes: readonly ChangeRow[]
   /** The number of matching changes, including those beyond the limit. */
   readonly total: number
+  /** Always empty. */
   readonly warnings: readonly string[]
 }
 
@@ -70,7 +70,7 @@ export const listChanges = defineAction({
     const untilMs = timeOf('until', filter.until, Number.POSITIVE_INFINITY)
     if (!untilMs.ok) return untilMs
 
-    const { changes, featureFlags } = context.app.metadata
+    const { changes } = context.app.metadata
     const [matches, isVisible] = [matcherOf(filter), visibilityFor(context)]
     const found = changes
       .all()
@@ -79,11 +79,10 @@ export const listChanges = defineAction({
       )
       .reverse()
       .sort((one, other) => other.entry.atMs - one.entry.atMs || other.index - one.index)
-    const flag = missingFlagFor(featureFlags, 'changeHistory')
     return ok({
       changes: found.slice(0, filter.limit ?? LIMIT_DEFAULT).map(({ entry }) => rowOf(context, entry)),
       total: found.length,
-      warnings: flag === undefined ? [] : [`no changes are recorded until the feature flag ${flag} is enabled`],
+      warnings: [],
     })
   },
   route: { at: 'GET /changes /changes/:vhost', section: 'Troubleshooting', responds: 'json', withoutVhost: 'runs' },
@@ -112,9 +111,9 @@ export const listChanges = defineAction({
         columns:
           'time node action kind vhost name related detail temporary outcome error losing_side cause cause_text messages user protocol address connection client',
         kinds: { time: 'time' },
-        rows({ changes: rows, total, warnings }) {
+        rows({ changes: rows, total }) {
           const more = `showing the newest ${rows.length} of ${total} changes: use --limit or a filter for the others`
-          const notes = rows.some((row) => row.losing_side) ? [...warnings, LOSING_SIDE_TEXT] : warnings
+          const notes = rows.some((row) => row.losing_side) ? [LOSING_SIDE_TEXT] : []
           return { rows, warnings: rows.length < total ? [...notes, more] : notes }
         },
       },

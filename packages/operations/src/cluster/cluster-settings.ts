@@ -1,14 +1,7 @@
 /** The cluster's name, its tie-breaker and its feature flags. */
 
-import { fail, ok } from '@warren/kernel'
-import {
-  FEATURE_FLAG_NAMES,
-  FEATURE_FLAGS,
-  type FeatureFlag,
-  type Metadata,
-  missingFlagFor,
-  tieBreakerRecord,
-} from '@warren/model'
+import { ok } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES, FEATURE_FLAGS, type FeatureFlag, type Metadata, tieBreakerRecord } from '@warren/model'
 import { z } from 'zod'
 import { defineAction, refusal } from '../registry/action.ts'
 
@@ -50,8 +43,6 @@ export const setTieBreaker = defineAction({
   destroys: false,
   permission: { tag: 'administrator' },
   async run({ app }, { node }) {
-    const flag = missingFlagFor(app.metadata.featureFlags, 'safePairs')
-    if (flag !== undefined) return fail({ kind: 'featureFlagDisabled', flag })
     const member = [...app.metadata.members()].find(({ name }) => name === node)
     if (member === undefined) return refusal('invalid', `node '${node}' is not a member of the primary site`)
     if (member.role !== 'disc')

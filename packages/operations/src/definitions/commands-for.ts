@@ -36,16 +36,9 @@ import {
 } from '@warren/model'
 import { hashingAlgorithm } from '../access/users.ts'
 import { keepingMeaning } from '../formats/translated-policy.ts'
-import {
-  extendedOrigin,
-  ORIGIN_FORM,
-  parseOrigin,
-  removesFromClassicQueues,
-  storedPolicy,
-} from '../imported-policies/imported-policy.ts'
+import { ORIGIN_FORM, parseOrigin, removesFromClassicQueues } from '../imported-policies/imported-policy.ts'
 import { componentCommand } from '../parameters/components.ts'
 import { checkLimits, type LimitOwner, limitsCommand } from '../parameters/limits.ts'
-import { deliveryLimitWarning } from '../previews/policy-preview.ts'
 import type { JsonObject } from '../registry/fields.ts'
 import {
   eventExchangeCommand,
@@ -272,14 +265,6 @@ function policyCommand(
     priority: integerField(rule, 'priority', 0),
     ...(origin && { origin }),
   })
-  const warning = deliveryLimitWarning(
-    {
-      ...command,
-      origin: command.origin ?? extendedOrigin(metadata, command) ?? storedPolicy(metadata, command)?.origin,
-    },
-    metadata.featureFlags,
-  )
-  if (warning !== undefined) context.warn(warning)
   if (removesFromClassicQueues(metadata, command))
     context.warn(`the policy no longer applies to classic queues, as in RabbitMQ ${command.origin?.rabbitmqVersion}`)
   return command

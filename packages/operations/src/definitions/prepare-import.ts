@@ -37,7 +37,7 @@ const CLUSTER_SECTIONS: readonly Section[] = [
   'global_parameters',
 ]
 
-/** The fields with which an export describes its origin. An older ctl sends them alone, before the parts of a large file. */
+/** The fields with which an export describes its origin. */
 const ORIGIN_FIELD =
   /^(?:rabbit(?:mq)?_version$|rabbitmq_definition_format$|product_(?:name|version)$|original_|explanation$)/
 /** Errors and warnings name at most this many vhosts or fields. */

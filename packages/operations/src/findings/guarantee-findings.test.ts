@@ -6,7 +6,7 @@ import { guaranteeFindings } from './local-findings.ts'
 import { muteFinding } from './mute-finding.ts'
 import { mutedTest } from './mutes.ts'
 
-const FLAG = 'warren_0.8.0'
+const FLAG = 'warren_0.9.0'
 const factsOf = ({ metadata }) => guaranteeFindings(metadata).map(({ facts }) => facts)
 
 test('an upgrade is unfinished until its flag is enabled, and names the older nodes of either site', () => {
@@ -57,12 +57,8 @@ test('a pair has a finding that names its tie-breaker until it has a witness', a
   expect(factsOf(cluster)).toEqual([])
 })
 
-test.each([
-  ['rabbit@r', {}, 'invalid'],
-  ['rabbit@unknown', {}, 'invalid'],
-  ['rabbit@a', { disabledFlag: FLAG }, 'featureFlagDisabled'],
-])('%s cannot become the tie-breaker with %j', async (node, options, kind) => {
-  const cluster = new OperatorCluster('ab', options)
+test.each(['rabbit@r', 'rabbit@unknown'])('%s cannot become the tie-breaker', async (node) => {
+  const cluster = new OperatorCluster('ab')
   cluster.join('r', { role: 'ram' })
-  expect((await cluster.run(setTieBreaker, { node })).error).toMatchObject({ kind })
+  expect((await cluster.run(setTieBreaker, { node })).error).toMatchObject({ kind: 'invalid' })
 })

@@ -7,7 +7,6 @@ import { muteFinding } from './mute-finding.ts'
 
 test.each([
   [{ isBlocked: false, nackedSinceMs: null }, []],
-  [{}, []], // As version 0.7.0 reports a link.
   [{ isBlocked: false, nackedSinceMs: 7 }, [{ since: 7, facts: { state: 'nacked' } }]],
   [{ isBlocked: true, nackedSinceMs: null }, [{ since: null, facts: { state: 'blocked' } }]],
 ])('the findings of a running shovel and link with %j', (flow, findings) => {

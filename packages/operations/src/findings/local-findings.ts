@@ -4,7 +4,7 @@
  */
 
 import { ITEM_US } from '@warren/kernel'
-import { hasCapability, isRetaining, type Metadata, pairArbiter, retainedFrom } from '@warren/model'
+import { isRetaining, type Metadata, pairArbiter, retainedFrom } from '@warren/model'
 import { degradedNodes } from '../cluster/degraded-nodes.ts'
 import { criticalDomains, type FailureDomains } from '../cluster/failure-domains.ts'
 import { expiringListeners } from '../cluster/health.ts'
@@ -47,8 +47,7 @@ export function queueContext(app: AppControl): QueueContext {
     hasExpiringHead: ({ uid }) => app.observedQueue(uid)?.waits.hasExpiringHead() === true,
     holdsUnroutable: ({ vhost, name }) => {
       const source = app.metadata.queue(vhost, retainedFrom(name) ?? name)
-      const isRequested = source !== undefined && isRetaining(source)
-      return !isRequested && hasCapability(app.metadata.featureFlags, 'unroutableRetention')
+      return source === undefined || !isRetaining(source)
     },
   }
 }

@@ -1,7 +1,6 @@
 /** Derives from the metadata whether a queue is available or paused, lacks replicas, or has a policy that is a risk. */
 import { tableLookup } from '@warren/codec'
 import {
-  hasCapability,
   initialMajority,
   isBelowMinimum,
   keyExcludingClassic,
@@ -122,7 +121,7 @@ export function policyFindings(queue: QueueRecord, metadata: Metadata): readonly
     const isClassic = queue.settings.type === 'classic'
     const hasRabbitmqMeaning = rabbitmqVersion !== undefined && !(isClassic && keepsClassicQueues)
     if (hasRabbitmqMeaning) continue
-    const key = isClassic ? keyOnlyWarrenApplies(queue, record, metadata) : ignoredOverflow(queue, record)
+    const key = isClassic ? keyOnlyWarrenApplies(queue, record) : ignoredOverflow(queue, record)
     if (key === undefined) continue
     const facts = { [at === 0 ? 'policy' : 'operator_policy']: record.name, key, queue_type: queue.settings.type }
     return [findingOf('policy_discards_messages', { kind: 'queue', vhost, name }, facts)]
@@ -145,21 +144,15 @@ function expiresWithMessages({ settings }: QueueRecord): boolean {
 }
 
 /** The first key that discards messages, of a policy that RabbitMQ would not apply to a classic queue. */
-function keyOnlyWarrenApplies(
-  queue: QueueRecord,
-  policy: PolicyRecord,
-  { featureFlags }: Metadata,
-): string | undefined {
+function keyOnlyWarrenApplies(queue: QueueRecord, policy: PolicyRecord): string | undefined {
   if (keyExcludingClassic({ ...policy, origin: RABBITMQ }) === undefined) return undefined
   const lengthKeys = queue.settings.overflow === 'drop-head' ? ['max-length', 'max-length-bytes'] : []
-  // With the capability, a delivery limit discards only if the user has asked for that (CLASSICLIMIT-1).
-  const limitKeys = hasCapability(featureFlags, 'safeClassicDeliveryLimit') ? [] : ['delivery-limit']
+  // A delivery limit discards only if the user has asked for that (CLASSICLIMIT-1).
   const keys = [
-    ...(keepsDropped(queue) ? [] : [...limitKeys, 'message-ttl', ...lengthKeys]),
+    ...(keepsDropped(queue) ? [] : ['message-ttl', ...lengthKeys]),
     ...(expiresWithMessages(queue) ? ['expires'] : []),
   ]
-  // A negative delivery limit means no limit.
-  return keys.find((key) => Number(policy.definition[key] ?? -1) >= 0)
+  return keys.find((key) => policy.definition[key] !== undefined)
 }
 
 /** In RabbitMQ, the policy of a quorum queue takes precedence over its `x-overflow`. */

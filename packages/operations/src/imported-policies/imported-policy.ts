@@ -135,17 +135,6 @@ export function storedPolicy(metadata: Metadata, { kind, vhost, name }: PolicyCo
   return kind === 'setPolicy' ? metadata.policy(vhost, name) : metadata.operatorPolicy(vhost, name)
 }
 
-/**
- * The origin that the policy gets because it gains a key that would exclude its classic queues (ORIGIN-1). Undefined for
- * any other command.
- */
-export function extendedOrigin(metadata: Metadata, command: PolicyCommand): PolicyOrigin | undefined {
-  const origin = command.origin === undefined ? storedPolicy(metadata, command)?.origin : undefined
-  const imported = policyOrigin(origin?.rabbitmqVersion, false)
-  const isExtended = imported !== undefined && removesFromClassicQueues(metadata, { ...command, origin: imported })
-  return isExtended ? { ...origin, keepsClassicQueues: true } : undefined
-}
-
 /** Whether the origin that the command states takes the policy away from classic queues that it applies to now. */
 export function removesFromClassicQueues(metadata: Metadata, command: PolicyCommand): boolean {
   const known = storedPolicy(metadata, command)

@@ -41,23 +41,18 @@ test('a scan that runs out of time gives an upper limit, and the move still spar
 test.each([
   ['purge', purgeQueue, {}],
   ['move', moveMessages, MOVE],
-])('a %s never reaches a leader of 0.7.0 without its confirmed range', async (_, action, input) => {
+])('the dry run of a %s says that a leader has not responded', async (_, action, input) => {
   const { place, record, check } = setUp(3)
-  const asked = []
   place.app.purgeQueue = vi.fn()
-  place.app.askPeer = async (_node, { kind }) => {
-    asked.push(kind)
-    return fail({ kind: 'unavailable', text: `unknown query '${kind}'` })
-  }
-  const remote = { ...record, leader: 'older' }
+  place.app.askPeer = async () => fail({ kind: 'unavailable', text: 'timed out' })
+  const remote = { ...record, leader: 'other' }
   const { effects } = await check(action, input, { kind: 'dryRun' }, remote)
-  expect(effects.summary[0]).toContain('runs an older version')
+  expect(effects.summary[0]).toContain('is not responding')
   expect(effects.summary.at(-1)).toContain('the action has no limit')
   expect(effects.unknown, 'the source, and the target of a move').toHaveLength(action === moveMessages ? 2 : 1)
 
   const confirmed = { positionOf: () => '1.3.3' }
   expect(await runOnQueue({ ...place, confirmed }, action, remote, input)).toMatchObject(failure('unavailable'))
-  expect(asked, 'the names that 0.7.0 knows').not.toContain('move')
   expect(place.app.purgeQueue).not.toHaveBeenCalled()
 })
 

@@ -64,8 +64,7 @@ export const moveMessages = defineQueueAction({
   async run(context, input, queue): Promise<Outcome<JobFacts | MoveForecast>> {
     const order = orderOf(context, input, queue)
     if (!order.ok) return order
-    const action = order.value.range === undefined ? startMove : startConfirmedMove
-    const started = await runOnQueue(context, action, queue, order.value)
+    const started = await runOnQueue(context, startMove, queue, order.value)
     if (!started.ok) return started
     if ('refused' in started.value) return notSubmitted(LEADER_REFUSALS[started.value.refused])
     return ok('job' in started.value ? started.value.job : started.value.forecast)
@@ -118,10 +117,7 @@ export const startMove = defineQueueAction({
   run: async (place, order, uid) => ok(await startJob(place, order, uid)),
 })
 
-/** A node of 0.7.0 sends a `first` selection with a filter under this name. */
-export const startFilteredMove = { ...startMove, name: 'moveFirstMatching' }
-
-/** A leader of 0.7.0 would ignore the range. The separate name makes it refuse the order. */
+/** A node of 0.8.0 sends an order with a range under this name. */
 export const startConfirmedMove = { ...startMove, name: 'moveRange' }
 
 export async function dryRunOfMove(

@@ -32,7 +32,7 @@ export const MOVE_INPUT = JOB_INPUT.extend({ to: DESTINATION, isCopy: z.boolean(
  */
 export const MOVE_ORDER = MOVE_INPUT.extend({
   user: z.string().optional(),
-  /** For the history of changes. A leader of 0.7.0 ignores it. */
+  /** For the history of changes. */
   actor: z
     .object({ user: z.string(), protocol: z.string(), address: z.string(), connection: z.string(), client: z.string() })
     .optional(),

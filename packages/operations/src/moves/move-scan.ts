@@ -97,7 +97,7 @@ function visit(
   })
 }
 
-/** The response to `dry_run` in the body of a request, which programs written for 0.7.0 and its nodes expect. */
+/** The response to `dry_run` in the body of a request: the counts by destination. */
 export async function forecastMove(app: AppControl, record: QueueRecord, order: MoveOrder): Promise<MoveForecast> {
   const { targets, taken, skipped, scanned, isComplete } = await scanMove(app, record, order)
   return {

@@ -79,7 +79,7 @@ export type LeaderStatistics = QueueStatistics &
     readonly replication?: ReplicationFacts
     /** Absent for a queue that is not in use. */
     readonly recent?: RecentRates
-    /** Absent until the queue drops or dead-letters a message, and from a leader that runs 0.7.0. */
+    /** Absent until the queue drops or dead-letters a message. */
     readonly deaths?: DeathCounts
     readonly activity: ActivityReport
   }
@@ -96,7 +96,7 @@ export type ListenerSnapshot = {
   readonly purpose: string
   /** The first expiry in the certificate chains that the listener uses, in milliseconds since 1970. */
   readonly expiresAtMs?: number
-  /** The subject of that certificate. A node of 0.7.0 omits it. */
+  /** The subject of that certificate. */
   readonly expiringSubject?: string
 }
 
@@ -191,7 +191,7 @@ export type NodeSnapshot = {
   readonly loopDelayMsBySecond: readonly number[]
   /** An upper bound on the CPU time within each of those delays. For the remainder, the thread was not scheduled. */
   readonly loopDelayCpuMsBySecond: readonly number[]
-  /** The main thread, then the I/O threads. Absent from Warren 0.7, and while the application is stopped. */
+  /** The main thread, then the I/O threads. Absent while the application is stopped. */
   readonly threads?: readonly ThreadLoad[]
   /** The last stall of a second or more of CPU time, if it was within five minutes. */
   readonly lastStall?: StallReport
@@ -227,8 +227,8 @@ export type NodeTotals = DeliveryTotals & {
   /** The message counts cover the queues that the node leads. */
   readonly messagesReady: number
   readonly messagesUnacknowledged: number
-  /** In the streams that the node leads, which `messagesReady` does not include. Absent from 0.7.0. */
-  readonly streamMessages?: number
+  /** In the streams that the node leads, which `messagesReady` does not include. */
+  readonly streamMessages: number
   readonly messagesDelayed: number
   readonly messagesDeadLettered: number
   readonly messageBytesReady: number

@@ -6,7 +6,7 @@ import { effectsOfCommands } from '../effects/command-effects.ts'
 import { keepingMeaning } from '../formats/translated-policy.ts'
 import { meaningNotes, storedPolicy } from '../imported-policies/imported-policy.ts'
 import type { Place } from '../node/node-control.ts'
-import { deliveryLimitWarning, POLICY_RULE } from '../previews/policy-preview.ts'
+import { POLICY_RULE } from '../previews/policy-preview.ts'
 import { defineAction, type Outcome } from '../registry/action.ts'
 import { parseLenientJson } from '../registry/entry-points.ts'
 
@@ -131,7 +131,5 @@ async function set(
 
   const stored = storedPolicy(app.metadata, command)
   // A tool that writes an unchanged policy at every run gets no note about its origin.
-  const notes = stored !== undefined && outcome.value.changed ? meaningNotes(stored) : []
-  const warning = deliveryLimitWarning({ ...command, origin: stored?.origin }, app.metadata.featureFlags)
-  return ok(warning === undefined ? notes : [warning])
+  return ok(stored !== undefined && outcome.value.changed ? meaningNotes(stored) : [])
 }

@@ -11,7 +11,7 @@ import {
   succeeded,
 } from '../../test-support/defined-node.ts'
 import { runAction } from '../registry/run-action.ts'
-import { deliveryLimitWarning, previewPolicy } from './policy-preview.ts'
+import { previewPolicy } from './policy-preview.ts'
 
 const LIMIT = { 'max-length': 5 }
 const SPARE = { 'alternate-exchange': 'spare' }
@@ -89,17 +89,6 @@ test.each([
   const effects = { items: [{ object: { kind: 'queue', name: 'q' } }], total, overlapping_policies: others }
 
   expect(previewPolicy.commands[0].output.rows(effects).warnings).toEqual(containing(warnings))
-})
-
-test.each([
-  [{ 'delivery-limit': 0 }, true],
-  [{ 'delivery-limit': -1 }, false],
-  [LIMIT, false],
-])('the policy %j warns of discarded messages in classic queues: %s', (definition, warns) => {
-  const policy = { applyTo: 'queues', definition: JSON.stringify(definition) }
-
-  expect(deliveryLimitWarning(policy, new Set()) !== undefined).toBe(warns)
-  expect(deliveryLimitWarning(policy, new Set(['warren_0.8.0']))).toBeUndefined()
 })
 
 test.each(['x', ''])('no alternate exchange is announced for exchange "%s", which would not use it', async (name) => {

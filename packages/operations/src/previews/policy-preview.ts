@@ -2,18 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { tableLookup } from '@warren/codec'
-import { ok, parseJson } from '@warren/kernel'
-import {
-  type Command,
-  hasCapability,
-  isForQueueType,
-  type Json,
-  limitsClassicDeliveries,
-  type PolicyDefinition,
-  type PolicyPreview,
-  type PreviewedQueue,
-  type SetPolicy,
-} from '@warren/model'
+import { ok } from '@warren/kernel'
+import type { Command, Json, PolicyDefinition, PolicyPreview, PreviewedQueue } from '@warren/model'
 import { z } from 'zod'
 import { effectsOfTrial } from '../effects/command-effects.ts'
 import { previewTexts } from '../effects/preview-texts.ts'
@@ -181,29 +171,4 @@ function exchangeEffect({ before, policyAfter }: PolicyPreview['exchanges'][numb
 
 function plain(definition: PolicyDefinition | undefined): Json {
   return (definition ?? {}) as Json // Parsed from JSON.
-}
-
-const CLASSIC_TARGETS: readonly string[] = ['all', 'queues', 'classic_queues']
-/** With one of these keys, a message that reaches the limit is kept somewhere. */
-const KEEPING_KEYS = ['dead-letter-exchange', 'retain-dropped', 'retain-dropped-bytes']
-
-/**
- * Until its feature flag is enabled, a cluster discards the messages of classic queues at the `delivery-limit` of any policy
- * that was not imported from RabbitMQ. The warning also covers the queues that are declared later.
- */
-export function deliveryLimitWarning(
-  policy: Pick<SetPolicy, 'applyTo' | 'definition' | 'origin'>,
-  featureFlags: ReadonlySet<string>,
-): string | undefined {
-  if (hasCapability(featureFlags, 'safeClassicDeliveryLimit') || !limitsClassicDeliveries(policy.origin))
-    return undefined
-  const parsed = parseJson(policy.definition)
-  const definition: PolicyDefinition = Object(parsed.ok ? parsed.value : {})
-  const limit = definition['delivery-limit']
-  if (typeof limit !== 'number' || limit < 0 || KEEPING_KEYS.some((key) => key in definition)) return undefined
-  if (!CLASSIC_TARGETS.includes(policy.applyTo) || !isForQueueType('classic', definition)) return undefined
-  return (
-    'delivery-limit also applies to classic queues, unlike in RabbitMQ: without a dead-letter exchange, a message ' +
-    `that is requeued more than ${limit} times is discarded. Apply the policy to quorum_queues to prevent this`
-  )
 }

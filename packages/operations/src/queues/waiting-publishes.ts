@@ -81,7 +81,7 @@ async function askNodes(
 }
 
 function unknownOn({ name, running }: MemberRecord): UnknownEffect {
-  const cause = running ? 'did not respond or runs an older version' : 'is not running'
+  const cause = running ? 'did not respond' : 'is not running'
   const text = `whether publishes without confirms that wait on node ${name} are lost, because it ${cause}`
   return { object: { kind: 'node', vhost: null, name }, text }
 }

@@ -75,7 +75,7 @@ interface NodeRefusals {
   readonly entries: readonly ListedEntry[]
 }
 
-/** A node of 0.7.0 keeps no messages. */
+/** `latest` is absent if the entry has kept no message. */
 type ListedEntry = RefusalEntry & { readonly latest?: MessageLabel }
 
 const NO_LABEL = { exchange: null, routing_key: null, message_id: null, correlation_id: null }

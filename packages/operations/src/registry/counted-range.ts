@@ -40,12 +40,16 @@ export function confirmedRange({ confirmed }: ActionContext, { uid }: QueueRecor
   return range.success ? ok(range.data) : refusal('invalid', 'the confirmation is not one that a dry run has returned')
 }
 
-/** A leader of 0.7.0 refuses to count. It also refuses a request with a range, so it never ignores one. */
+/** The effects on a queue whose leader has not counted its messages. */
 export function uncounted(queue: QueueRecord): FoundEffects {
   const object = queueObject(queue)
-  const cause = 'its leader is not responding or runs an older version'
   return {
-    unknown: [{ object, text: `the number of affected messages in ${objectText(object)}, because ${cause}` }],
+    unknown: [
+      {
+        object,
+        text: `the number of affected messages in ${objectText(object)}, because its leader is not responding`,
+      },
+    ],
     notes: ['Without a count, the action has no limit, and also affects the messages that arrive in the meantime.'],
   }
 }

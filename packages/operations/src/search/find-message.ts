@@ -10,14 +10,7 @@ import { MESSAGE_CRITERIA, type MessageCriteria, type MessageLabel } from '../me
 import { inSlices } from '../node/activity.ts'
 import { isQueueDown } from '../queues/queue-view.ts'
 import { seesEntry } from '../refusals/list-refusals.ts'
-import {
-  type ActionContext,
-  type ActionError,
-  actionErrorText,
-  defineAction,
-  type Outcome,
-  refusal,
-} from '../registry/action.ts'
+import { type ActionContext, actionErrorText, defineAction, type Outcome, refusal } from '../registry/action.ts'
 import type { CommandRows } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
 import { membersOf, runOnNode, visibleMembers } from '../registry/run-action.ts'
@@ -46,7 +39,7 @@ export type FoundRefusal = MessageLabel & {
   readonly connection: string | null
 }
 
-type SkipReason = 'no_permission' | 'unavailable' | 'old_version' | 'limit' | 'not_kept'
+type SkipReason = 'no_permission' | 'unavailable' | 'limit' | 'not_kept'
 
 /** `queue` is null if refusals were skipped, or if the row stands for further queues. */
 export type SkippedPart = { readonly reason: SkipReason; readonly queue: string | null; readonly detail: string }
@@ -217,8 +210,8 @@ class ClusterSearch {
       const request = { ...this.#criteria, queues, limit: limit - this.found.length }
       const answer = await runOnNode(this.#context, searchQueues, leader, request)
       if (!answer.ok) {
-        const { reason, detail } = nodeFailure(answer.error, this.#context.app.metadata.member(leader)?.name ?? leader)
-        for (const { record } of cursors) this.#skip(reason, record, detail)
+        const detail = actionErrorText(answer.error)
+        for (const { record } of cursors) this.#skip('unavailable', record, detail)
         return
       }
 
@@ -291,20 +284,13 @@ class ClusterSearch {
     const answer = await runOnNode(this.#context, searchRefusals, id, request)
     if (answer.ok)
       return { ...answer.value, matches: answer.value.matches.map((match) => ({ ...match, node })).reverse() }
-    const { reason, detail } = nodeFailure(answer.error, node)
-    this.#skipRefusals(reason, `refusals: ${detail}`)
+    this.#skipRefusals('unavailable', `refusals: ${actionErrorText(answer.error)}`)
     return nothing
   }
 
   #skipRefusals(reason: SkipReason, detail: string): void {
     this.#skippedRefusals.push({ reason, queue: null, detail })
   }
-}
-
-function nodeFailure(error: ActionError, node: string): Omit<SkippedPart, 'queue'> {
-  const detail = actionErrorText(error)
-  if (!detail.includes('unknown query')) return { reason: 'unavailable', detail }
-  return { reason: 'old_version', detail: `node ${node} runs an older version, which has no such search` }
 }
 
 function foundRefusal({ entry, atMs, label, node }: RefusedMatch & { readonly node: string }): FoundRefusal {

@@ -8,9 +8,11 @@ export interface Blockage {
   readonly sinceMs: number | null
 }
 
-export function shovelBlockage({ isBlocked, nackedSinceMs = null }: Partial<ShovelStatus>): Blockage | undefined {
-  if (isBlocked === true)
-    return { state: 'blocked', reason: 'the destination has a memory or disk alarm', sinceMs: null }
+export function shovelBlockage({
+  isBlocked,
+  nackedSinceMs,
+}: Pick<ShovelStatus, 'isBlocked' | 'nackedSinceMs'>): Blockage | undefined {
+  if (isBlocked) return { state: 'blocked', reason: 'the destination has a memory or disk alarm', sinceMs: null }
   if (nackedSinceMs === null) return undefined
   const reason = 'the destination nacks every message, because a queue is full or unavailable'
   return { state: 'nacked', reason, sinceMs: nackedSinceMs }

@@ -10,7 +10,7 @@
 import { subscriptionQueueName } from '@warren/amqp10'
 import { cutText } from '@warren/codec'
 import { parseTrustedJson } from '@warren/kernel'
-import { hasCapability, type Metadata, type ParameterRecord, SHOVEL_ID, stripLineBreaks } from '@warren/model'
+import { type Metadata, type ParameterRecord, SHOVEL_ID, stripLineBreaks } from '@warren/model'
 import { isInnerAddress, parseBrokerAddress } from '../addresses/broker-address.ts'
 import { isObject, type JsonObject } from '../parameters/field-rules.ts'
 import { hash } from '../parameters/hash.ts'
@@ -88,8 +88,7 @@ export function isBacklogName(queue: string): boolean {
 /** Whether a dynamic shovel cannot name its backlog before it has stored an id (SHOVEL-18). */
 export function lacksId(metadata: Metadata, shovel: ParameterRecord, settings: ShovelSettings): boolean {
   const isRemote = !settings.source.addresses.every(isInnerAddress)
-  const isNeeded = isRemote && needsBacklog(settings) && hasCapability(metadata.featureFlags, 'shovelBacklogs')
-  return isNeeded && storedIdOf(metadata, shovel) === undefined
+  return isRemote && needsBacklog(settings) && storedIdOf(metadata, shovel) === undefined
 }
 
 export function storedIdOf(metadata: Metadata, { vhost, name }: ParameterRecord): string | undefined {
@@ -103,7 +102,7 @@ export function storedBacklogOf(
   id: string | undefined = storedIdOf(metadata, shovel),
 ): Backlog | undefined {
   const value = parseTrustedJson(shovel.value) as JsonObject // Checked below.
-  if (!isObject(value) || !hasCapability(metadata.featureFlags, 'shovelBacklogs')) return undefined
+  if (!isObject(value)) return undefined
   const settings = readShovel(value)
   if (settings.source.addresses.every(isInnerAddress)) return backlogOf(shovel, settings, '')
   return id === undefined ? undefined : backlogOf(shovel, settings, id)

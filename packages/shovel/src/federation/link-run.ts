@@ -45,12 +45,11 @@ export type LinkTraffic = {
   readonly published: number
   readonly confirmed: number
   readonly unconfirmed: number
-  /** Version 0.7.0 reports none of the following fields. */
-  readonly nacked?: number
+  readonly nacked: number
   /** Since when this cluster has nacked every message. */
-  readonly nackedSinceMs?: number | null
+  readonly nackedSinceMs: number | null
   /** Whether a resource alarm blocks the link. */
-  readonly isBlocked?: boolean
+  readonly isBlocked: boolean
 }
 
 export interface FederationParts extends LinkParts {

@@ -143,17 +143,17 @@ describe('the queue of an exchange', () => {
     expect(node.replica.metadata.parameter(place)).toBeUndefined()
   })
 
-  test.each([
-    ['before the feature flag', { replica: currentCluster([hare], []) }, {}],
-    ['with src-queue-temporary', {}, { 'src-queue-temporary': true }],
-  ])('is exclusive %s', async (_, options, changes) => {
-    const node = startNode({}, options)
+  test.each([['with src-queue-temporary', {}, { 'src-queue-temporary': true }]])(
+    'is exclusive %s',
+    async (_, options, changes) => {
+      const node = startNode({}, options)
 
-    await node.define(changes)
+      await node.define(changes)
 
-    expect(node.consumed()).toEqual(['amq.gen-1'])
-    expect(node.shovels.list()[0].backlogProblem).toBeUndefined()
-  })
+      expect(node.consumed()).toEqual(['amq.gen-1'])
+      expect(node.shovels.list()[0].backlogProblem).toBeUndefined()
+    },
+  )
 })
 
 describe('a refusal (SHOVEL-20)', () => {

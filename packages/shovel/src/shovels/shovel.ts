@@ -191,12 +191,12 @@ export type ShovelStatus = {
   readonly reason: string | null
   /** Whether the destination has blocked the connection. */
   readonly isBlocked: boolean
-  /** Since when the destination has nacked every message. Version 0.7.0 reports none of these three fields. */
-  readonly nackedSinceMs?: number | null
+  /** Since when the destination has nacked every message. */
+  readonly nackedSinceMs: number | null
   /** False if a failure has stopped the shovel until it is restarted. */
-  readonly willRetry?: boolean
+  readonly willRetry: boolean
   /** The messages since the shovel started on this node. */
-  readonly traffic?: { readonly confirmed: number; readonly nacked: number; readonly unconfirmed: number }
+  readonly traffic: { readonly confirmed: number; readonly nacked: number; readonly unconfirmed: number }
   /** Whether the source kept the shovel's messages across runs, when a run last opened it. */
   readonly hasBacklog?: boolean
   readonly backlogProblem?: BacklogProblem

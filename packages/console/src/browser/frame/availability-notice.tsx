@@ -7,15 +7,15 @@ import { Notice } from '../parts/notice.tsx'
 import { availability } from '../state/cluster.ts'
 import { AVAILABILITY_PATH, useLive } from '../state/live.ts'
 
-/** Behind a load balancer, a node of version 0.7.0 may get the request, and it lacks the route. */
+/** No notice is shown before the first response. */
 const UNREPORTED: Availability = { has_quorum: true, missing_nodes: [] }
 
 /** Also loads `availability`. Render it with a new key for each page, so that it does so even if refreshing is off. */
 export function AvailabilityNotice(): JSX.Element | null {
-  const { value, error } = useLive<Availability>(AVAILABILITY_PATH)
+  const { value } = useLive<Availability>(AVAILABILITY_PATH)
   useLayoutEffect(() => {
-    availability.value = value ?? availability.peek() ?? (error?.status === 404 ? UNREPORTED : undefined)
-  }, [value, error])
+    availability.value = value ?? availability.peek()
+  }, [value])
 
   const { has_quorum: hasQuorum, missing_nodes: nodes } = availability.value ?? UNREPORTED
   if (nodes.length === 0) return null

@@ -245,7 +245,7 @@ async function exportInParts(context: AppContext): Promise<ControlReply> {
   return DONE
 }
 
-/** A whole file, several packed files, or from an older ctl one part of a large file. */
+/** A whole file, or several packed files. */
 function documentArgument({ request }: AppContext): ActionInput<typeof importDocument> {
   const text = argument(request, 0)
   if (text.startsWith(PACKED_PREFIX)) return { document: text }

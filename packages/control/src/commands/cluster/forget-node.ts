@@ -41,10 +41,8 @@ export function forget(context: CommandContext): Promise<ControlReply> {
 
 async function removeMember(context: CommandContext): Promise<ControlReply> {
   const { node, request, log, emitRow } = context
-  // The ctl of 0.7.0 repeats --dry-run as an argument.
-  const isRepeated = context.intent === undefined && flagOption(request, 'dry-run')
-  const intent: Intent = context.intent ?? { kind: isRepeated ? 'dryRun' : 'run' }
-  const [text = ''] = exactArguments(request, isRepeated ? 2 : 1)
+  const intent: Intent = context.intent ?? { kind: flagOption(request, 'dry-run') ? 'dryRun' : 'run' }
+  const [text = ''] = exactArguments(request, 1)
   const name = withoutPort(text)
   // With --offline, a node that waits for an upgrade is forced to start, as when it waits for a majority.
   const app = node.app() ?? (flagOption(request, 'offline') ? undefined : node.upgrading?.())
@@ -56,7 +54,6 @@ async function removeMember(context: CommandContext): Promise<ControlReply> {
   if (intent.kind !== 'run') {
     if (app.metadata.evaluate({ kind: 'removeMember', id: member.id })?.ok === false) return onlyDiscNode()
     const verdict = accepted(await verdictOn(intent, async () => ok(await removalEffects({ node, app }, member))))
-    if (verdict.kind === 'dryRun' && isRepeated) for (const warning of verdict.effects.summary) emitRow({ warning })
     const reply = verdict.kind === 'run' ? undefined : effectsReply(verdict)
     if (reply?.kind === 'error') throw new CommandRefusal(reply, 'conflict') // The confirmation is out of date.
     if (reply !== undefined) return reply

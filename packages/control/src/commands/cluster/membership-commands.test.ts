@@ -39,7 +39,7 @@ test('forget_cluster_node takes out the member of that name', async () => {
 })
 
 test('a dry run of forget_cluster_node removes nothing', async () => {
-  expect(await reply('forget_cluster_node', ['rabbit@b', '--dry-run'], { 'dry-run': true })).toMatchObject({
+  expect(await reply('forget_cluster_node', ['rabbit@b'], { 'dry-run': true })).toMatchObject({
     kind: 'ok',
   })
   expect(await reply('checked:forget_cluster_node', ['rabbit@b'], { 'dry-run': true })).toMatchObject({

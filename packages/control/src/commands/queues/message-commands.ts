@@ -51,9 +51,6 @@ export const MESSAGE_COMMANDS: ControlCommandTable = {
     reply: jobReply,
   }),
   restore_dropped: RESTORE,
-  // ctl 0.7.0 sends these names with some options.
-  move_messages_strict: MOVE,
-  restore_dropped_strict: RESTORE,
   cancel_scheduled_messages: actionCommand(cancelScheduled, {
     input: ({ request }) => jobOptions(request, 'refuse'),
     reply: jobReply,

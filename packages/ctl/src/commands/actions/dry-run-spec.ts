@@ -18,7 +18,7 @@ export function withDryRunOptions(spec: PartialSpec): PartialSpec {
   return { ...spec, options: [...options, ...added], ...(usage !== undefined && { usage: `${usage} ${words}` }) }
 }
 
-/** An older node would ignore either option and run the command, so the request has a name that it does not know. */
+/** A node that does not know either option would run the command, so the request has a name that such a node refuses. */
 export function specFor(spec: CommandSpec, options: Invocation['options']): CommandSpec {
   const isDryRun = options['dry-run'] === true && spec.options.includes(DRY_RUN)
   if (!isDryRun && !(spec.hasDryRun === true && 'confirmation' in options)) return spec

@@ -24,7 +24,7 @@ test.each([
   ['end_retry_delays', 'end_pauses', ' q'],
   ['list_unacked', 'holders', ' q'],
   ['list_findings', 'attention', ''],
-])('%s and its alias %s send the name that a node of 0.7.0 knows', async (name, alias, rest) => {
+])('%s and its alias %s send the same name', async (name, alias, rest) => {
   expect([await commandSentFor(name + rest), await commandSentFor(alias + rest)]).toEqual([alias, alias])
 })
 

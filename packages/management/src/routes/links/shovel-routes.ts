@@ -83,7 +83,7 @@ function shovelJson(shovel: ListedShovel): ShovelJson {
   }
   if (state === 'starting') return facts
   if (state === 'terminated')
-    return { ...facts, reason: shovel.reason, ...(shovel.willRetry === false && { will_retry: false }) }
+    return { ...facts, reason: shovel.reason, ...(!shovel.willRetry && { will_retry: false }) }
   const ends = {
     src_uri: shovel.source,
     src_protocol: shovel.sourceAddress === undefined ? 'amqp091' : 'amqp10',

@@ -7,8 +7,8 @@ import { VhostChoice, vhostPath } from '../../parts/form/vhost-choice.tsx'
 import { Icon } from '../../parts/icon.tsx'
 import { type Column, relevantColumns, textColumn } from '../../parts/list/column.tsx'
 import { Table } from '../../parts/list/table.tsx'
-import { Name, QueueLink, Tag, TextList } from '../../parts/name.tsx'
-import { Failure, Loading, Notice } from '../../parts/notice.tsx'
+import { Name, QueueLink, Tag } from '../../parts/name.tsx'
+import { Failure, Loading } from '../../parts/notice.tsx'
 import { At } from '../../parts/time.tsx'
 import { address, changeQuery } from '../../state/address-bar.ts'
 import { withQuery } from '../../state/api.ts'
@@ -145,16 +145,11 @@ function TextFilter({ name, label }: { readonly name: string; readonly label: st
   )
 }
 
-function Changes({ report: { changes, total, warnings } }: { readonly report: ChangeReport }): JSX.Element {
+function Changes({ report: { changes, total } }: { readonly report: ChangeReport }): JSX.Element {
   // One command can make equal entries, so a row's position from the end is part of its key.
   const keys = new Map(changes.map((row, at) => [row, `${row.time} ${total - at}`]))
   return (
     <>
-      {warnings.length === 0 ? null : (
-        <Notice tone="fair" title="The history is incomplete.">
-          <TextList lines={warnings} look="plain" />
-        </Notice>
-      )}
       <Table
         label="Changes"
         columns={relevantColumns(COLUMNS)}

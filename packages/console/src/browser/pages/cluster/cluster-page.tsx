@@ -245,8 +245,7 @@ function memberColumns({ metadata_leader: leader }: ClusterFacts): readonly Colu
 }
 
 function StoppingQueues({ member }: { readonly member: ClusterMember }): JSX.Element | null {
-  // A node of version 0.7.0 names no queues.
-  const { stopping_examples: examples = [], queues_stopping: count } = member
+  const { stopping_examples: examples, queues_stopping: count } = member
   if (examples.length === 0) return null
   return (
     <ul class="plain">
