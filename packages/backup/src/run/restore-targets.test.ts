@@ -155,12 +155,9 @@ test.each([
   expect(commands[0].quorumDefaults).toEqual(defaults)
 })
 
-test('a queue of dropped messages is declared without its source only with the feature flag', async () => {
-  const { targets, queue, metadata, commands } = setUp({ name: 'amq.dropped.q' })
-  metadata.current.featureFlags = new Set()
-  await expect(targets.declare(queue)).rejects.toThrow("belongs to queue 'q', which does not exist")
+test('a queue of dropped messages is declared without its source', async () => {
+  const { targets, queue, commands } = setUp({ name: 'amq.dropped.q' })
 
-  metadata.current.featureFlags.add('warren_0.8.0')
   await targets.declare(queue)
 
   expect(commands).toMatchObject([

@@ -7,7 +7,6 @@ import {
   type Command,
   declareDroppedQueue,
   declareScheduleExchange,
-  hasCapability,
   isHistoryQueue,
   isReservedName,
   isStream,
@@ -113,8 +112,7 @@ export class RestoreTargets {
     if (source) return declareDroppedQueue(source)
     const served = servedResource(name)
     // Retained messages can outlive their source (DROPPED-1).
-    const isDetached =
-      sourceName !== undefined && hasCapability(this.#cluster.metadata.featureFlags, 'unroutableRetention')
+    const isDetached = sourceName !== undefined
     if (served !== undefined && !isDetached) throw new BackupError(`${queueLabel(queue)} ${lacksOwner(served)}`)
     const isQuorum = queueTypeOf(queue.arguments) === 'quorum'
     return {

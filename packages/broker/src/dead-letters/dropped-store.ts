@@ -9,7 +9,6 @@ import {
   declareDroppedQueue,
   droppedQueueName,
   EXPIRY_MS_MAX,
-  hasCapability,
   isDelayQueue,
   isTransactionQueue,
   type KeepDroppedSettings,
@@ -32,16 +31,6 @@ interface DroppedStoreDependencies {
   readonly timers: Timers
   readonly log: Log
   readonly unroutableBytesMax: number
-}
-
-/** The size of the unroutable messages that this node may retain without `retain-dropped`; 0 if it drops them. */
-export function unroutableLimit({
-  metadata,
-  unroutableBytesMax,
-}: Pick<DroppedStoreDependencies, 'metadata' | 'unroutableBytesMax'>): number {
-  return unroutableBytesMax > 0 && hasCapability(metadata.current.featureFlags, 'unroutableRetention')
-    ? unroutableBytesMax
-    : 0
 }
 
 export class DroppedStore {
@@ -67,7 +56,7 @@ export class DroppedStore {
   get unroutableSettings(): KeepDroppedSettings | undefined {
     const { settings } = this
     const { record } = this.#source
-    if (settings !== undefined || unroutableLimit(this.#dependencies) === 0 || !mayRetainUnroutable(record))
+    if (settings !== undefined || this.#dependencies.unroutableBytesMax === 0 || !mayRetainUnroutable(record))
       return settings
 
     // A consumer's last rejection can still be under way when its cancellation deletes the queue (DROPPED-1).

@@ -16,7 +16,7 @@ import { type NodeId, ok, type QueueUid } from '@warren/kernel'
 import { isStream, type Metadata, type MetadataEvent, type QueueRecord, retainedFrom, roleOf } from '@warren/model'
 import type { LimitTable, StoredTotals } from '@warren/resources'
 import type { PublishingDependencies } from '../publishing/internal-publisher.ts'
-import { keepDroppedOf, unroutableLimit } from './dropped-store.ts'
+import { keepDroppedOf } from './dropped-store.ts'
 import { chargedBytes, fairShare, type RetainedBytes, unroutableShares } from './unroutable-shares.ts'
 
 /** Of the spare disk space, and of the memory for messages. A message on disk still takes up to a fifth of its size in memory. */
@@ -27,7 +27,7 @@ const WARNING_INTERVAL_MS = 60_000
 /** Keeps a request small. The other queues follow in the next ticks. */
 const REQUESTED_SHARES_MAX = 1_000
 
-/** UNROUTABLE-1. Retention needs `warren_0.8.0`, so every leader knows the request. */
+/** UNROUTABLE-1. Gives a leader the shares of its queues. */
 const SHARES_REQUEST: RequestType<readonly (readonly [uid: QueueUid, shareBytes: number])[], undefined> = {
   name: 'unroutable.shares',
   question: jsonPayload(
@@ -102,7 +102,7 @@ export class UnroutableBudget {
     const ofVhost = limits.of({ kind: 'vhost', name: vhost })?.lengthBytes
     const ofUser = declaredBy === undefined ? undefined : limits.of({ kind: 'user', name: declaredBy })?.lengthBytes
     const freeBytes = Math.min(this.#freeBytes, unroutablePartOf(ofVhost), unroutablePartOf(ofUser))
-    return Math.min(unroutableLimit(this.#dependencies), Math.max(1, Math.floor(freeBytes)))
+    return Math.min(this.#dependencies.unroutableBytesMax, Math.max(1, Math.floor(freeBytes)))
   }
 
   tick(): void {
@@ -110,11 +110,11 @@ export class UnroutableBudget {
     const queues = this.#retained()
     const usedBytes = chargedBytes(queues)
     const resourceBytes = RESOURCE_PART * Math.min(account.node.messageBytesMax, spareDiskBytes() + usedBytes)
-    const bytesMax = Math.min(unroutableLimit(this.#dependencies), Math.max(this.#keptBytes, resourceBytes))
+    const bytesMax = Math.min(this.#dependencies.unroutableBytesMax, Math.max(this.#keptBytes, resourceBytes))
     this.#keptBytes = Math.min(usedBytes, bytesMax)
     this.#freeBytes = bytesMax > 0 ? bytesMax - usedBytes : resourceBytes
     // A node that retains nothing leaves the earlier messages to the operator.
-    if (queues.length === 0 || unroutableLimit(this.#dependencies) === 0) return
+    if (queues.length === 0 || this.#dependencies.unroutableBytesMax === 0) return
 
     this.#applyStorageLimits(
       'vhost',
@@ -135,7 +135,7 @@ export class UnroutableBudget {
   /** UNROUTABLE-1. Only the configured limit counts, because one node's scarce resources must drop nothing elsewhere. */
   #askLeaders(queues: readonly Retained[]): void {
     const { metadata, nodeId } = this.#dependencies
-    const shares = unroutableShares(queues, unroutableLimit(this.#dependencies))
+    const shares = unroutableShares(queues, this.#dependencies.unroutableBytesMax)
     const excessive = queues.filter(
       ({ uid, bytes, record }) => bytes > (shares.get(uid) ?? 0) && record.mirrors.includes(nodeId),
     )

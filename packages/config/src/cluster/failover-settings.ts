@@ -9,7 +9,7 @@ export const FAILOVER_SETTINGS = {
     key: 'failover_timeout',
     type: duration('s', 1, 120, 5),
     defaultText: '5, or 1 per 40,000 replicated queues if that is more; `net_ticktime` if that is below 5',
-    text: "Time without heartbeats after which a node is unreachable, and its replicated queues and the metadata fail over. A node's lease on the metadata lasts half as long. A node whose process has exited counts as down at once. The lowest value of all nodes applies. Until the feature flag `warren_0.8.0` is enabled, `net_ticktime` applies instead.",
+    text: "Time without heartbeats after which a node is unreachable, and its replicated queues and the metadata fail over. A node's lease on the metadata lasts half as long. A node whose process has exited counts as down at once. The lowest value of all nodes applies.",
   }),
   netTicktimeSeconds: single({
     key: 'net_ticktime',
@@ -33,6 +33,6 @@ export function failoverNotices(values: {
   const { netTicktimeSeconds: seconds, failoverTimeoutSeconds } = values
   if (seconds <= TICKTIME_SECONDS || failoverTimeoutSeconds !== undefined) return []
   return [
-    `with the feature flag warren_0.8.0, replicated queues and the metadata fail over after ${TICKTIME_SECONDS} s, or later in very large clusters, whatever net_ticktime is. To keep waiting ${seconds} s, set failover_timeout = ${seconds}`,
+    `replicated queues and the metadata fail over after ${TICKTIME_SECONDS} s, or later in very large clusters, whatever net_ticktime is. To keep waiting ${seconds} s, set failover_timeout = ${seconds}`,
   ]
 }

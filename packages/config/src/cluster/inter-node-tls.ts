@@ -92,8 +92,8 @@ export function encryptsInterNode(
   if (values.interNodeEncryption !== undefined) return values.interNodeEncryption
   if (effectiveTlsValues(values).tlsMode !== 'require' && !LOOPBACK.test(values.clusterHost ?? ''))
     notices.push(
-      'connections from other machines to the inter-node port are encrypted with the cookie. Once all feature flags are enabled, ' +
-        'ctl of Warren 0.7 on another machine is refused. To allow unencrypted connections, set cluster.encryption = false',
+      'connections from other machines to the inter-node port must be encrypted with the cookie. ' +
+        'To allow unencrypted connections, set cluster.encryption = false',
     )
   return true
 }

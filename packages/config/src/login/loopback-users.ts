@@ -35,7 +35,7 @@ export interface RestrictedUsers {
   readonly privateAddressUsers: readonly string[]
 }
 
-/** Adds a notice for each restriction that the previous release did not have. */
+/** Adds a notice for each restriction that earlier releases did not have. */
 export function restrictedUsersOf(
   given: FamilyValue<Restriction>,
   hasHttp: boolean,

@@ -1,16 +1,14 @@
 import { ManualTime } from '@warren/fakes'
 import { DiskFullError } from '@warren/kernel'
-import { flagFor } from '@warren/model'
 import { expect, test } from 'vitest'
 import { FailoverTimeout } from './failover-timeout.ts'
 
-const FLAGS = new Set([flagFor('ownFailoverTimeout')])
 const settled = () => new Promise((resolve) => setImmediate(resolve))
 
 /** A node whose record outlives its starts. All values are failover timeouts in seconds. */
 class Node {
   timers = new ManualTime()
-  current = { featureFlags: FLAGS, queueCount: 0, aloneCount: 0 }
+  current = { queueCount: 0, aloneCount: 0 }
   storedSeconds = undefined
   contacts = []
   leasesLeftMs = 0
@@ -76,7 +74,6 @@ test.each([
   { ticktime: 60, queueCount: 500_000, seconds: 13 },
   { ticktime: 5, queueCount: 500_000, aloneCount: 400_000, seconds: 5 },
   { ticktime: 5, failover: 5, queueCount: 500_000, seconds: 5 },
-  { ticktime: 60, failover: 10, featureFlags: new Set(), seconds: 60 },
 ])('the failover timeout for %j', async ({ ticktime, failover, seconds, ...metadata }) => {
   const node = new Node()
   Object.assign(node.current, metadata)
@@ -97,11 +94,10 @@ test('MIXED-3: a lowered timeout is reported to every start until its leases hav
   expect(await run(5, 0)).toBeUndefined()
 })
 
-test('MIXED-3: the flag lowers the timeout at once, and the record only after the leases', async () => {
+test('MIXED-3: an upgrade from a release that followed net_ticktime lowers the record only after the leases', async () => {
   const node = new Node()
-  node.current.featureFlags = new Set()
+  node.storedSeconds = 60
   await node.start(60)
-  await node.change({ featureFlags: FLAGS })
   expect(node.seconds).toBe(5)
   await node.pass(29_999)
   expect(node.storedSeconds, 'while a lease may last').toBe(60)
@@ -123,7 +119,6 @@ test('MIXED-3: a longer timeout applies only once it is stored', async () => {
 test.each([
   ['a copied net_ticktime', {}],
   ['a large cluster', { queueCount: 400_000 }],
-  ['a cluster without the flag', { featureFlags: new Set() }],
 ])('a restart does not change the timeout of %s', async (_, metadata) => {
   const node = new Node()
   Object.assign(node.current, metadata)
@@ -136,9 +131,8 @@ test.each([
 
 test.each([
   { ticktime: 5, queueCount: 500_000, start: 13, seconds: 13 },
-  { ticktime: 60, featureFlags: new Set(), start: 60, seconds: 60 },
   { ticktime: 5, start: 13, seconds: 5 },
-  { ticktime: 60, start: 60, seconds: 5 },
+  { ticktime: 60, start: 13, seconds: 5 },
   { ticktime: 5, failover: 8, start: 8, seconds: 8 },
   { ticktime: 2, start: 2, seconds: 2 },
 ])(
@@ -155,7 +149,7 @@ test.each([
 
 test.each([
   ['at once if the cluster has the default', 2_500, 5],
-  ['later if it has confirmed longer leases', 30_000, 60],
+  ['later if it has confirmed longer leases', 6_500, 13],
 ])('MIXED-3: a joining node lowers its record %s', async (_, leasesLeftMs, storedSeconds) => {
   const node = Object.assign(new Node(), { contacts: ['hare'], leasesLeftMs })
   await node.start(60)

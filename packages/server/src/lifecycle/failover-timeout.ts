@@ -1,11 +1,11 @@
 /**
  * Chooses this node's failover timeout, from which its heartbeats and leases derive. The timeout follows the metadata,
- * because the feature flag and the number of replicated queues decide it. A longer timeout is stored before it applies,
+ * because the number of replicated queues decides it. A longer timeout is stored before it applies,
  * and stays stored until its leases have ended, so that a restart cannot forget a lease (MIXED-3).
  */
 import { LEASE_HEARTBEATS, type MetadataService, MISSED_HEARTBEATS_MAX } from '@warren/cluster'
 import { DiskFullError, type Timer, type Timers } from '@warren/kernel'
-import { hasCapability, type Metadata } from '@warren/model'
+import type { Metadata } from '@warren/model'
 
 const DEFAULT_TIMEOUT_MS = 5_000
 /** A node needs up to 3 s per 100,000 replicated queues to apply a node's failure, and its lease should outlast that. */
@@ -38,7 +38,7 @@ interface FailoverOptions {
 
 type Cluster = Pick<MetadataService, 'current' | 'timing' | 'onEvents' | 'onRestored'>
 
-/** The timeout with the feature flag. A `net_ticktime` below the default is a request for a faster failover. */
+/** A `net_ticktime` below the default is a request for a faster failover. */
 function timeoutMsFor({ ticktimeMs, timeoutMs }: FailoverSettings, queueCount: number): number {
   if (timeoutMs !== undefined) return timeoutMs
   if (ticktimeMs < DEFAULT_TIMEOUT_MS) return ticktimeMs
@@ -70,11 +70,10 @@ export class FailoverTimeout {
     const { failover, startRecord, contacts } = options
     const { storedHeartbeatMs: storedMs } = startRecord
     const [smallMs, largeMs] = [timeoutMsFor(failover, 0), timeoutMsFor(failover, QUEUES_MAX)]
-    const highestMs = Math.max(largeMs, failover.ticktimeMs)
     this.#hasJustJoined = storedMs === undefined && contacts.length > 0
-    const firstMs = this.#hasJustJoined ? highestMs : smallMs
+    const firstMs = this.#hasJustJoined ? largeMs : smallMs
     const lastMs = storedMs === undefined ? firstMs : storedMs * MISSED_HEARTBEATS_MAX
-    const timeoutMs = clamp(lastMs, Math.min(smallMs, failover.ticktimeMs), highestMs)
+    const timeoutMs = clamp(lastMs, smallMs, largeMs)
     this.#options = options
     this.heartbeatMs = timeoutMs / MISSED_HEARTBEATS_MAX
     this.#wantedMs = this.heartbeatMs
@@ -92,7 +91,7 @@ export class FailoverTimeout {
   /** Call once the replica has caught up. Earlier states of the metadata would change the whole cluster's timeout. */
   follow(cluster: Cluster): void {
     const update = (): void => this.#update(cluster)
-    cluster.onEvents(update, update) // A feature flag has no event.
+    cluster.onEvents(update)
     cluster.onRestored(update)
     update()
     this.#hasJustJoined = false
@@ -103,9 +102,8 @@ export class FailoverTimeout {
     this.#leasesEnd?.cancel()
   }
 
-  #timeoutMsIn({ featureFlags, queueCount, aloneCount }: Metadata): number {
+  #timeoutMsIn({ queueCount, aloneCount }: Metadata): number {
     const { failover } = this.#options
-    if (!hasCapability(featureFlags, 'ownFailoverTimeout')) return failover.ticktimeMs
     const count = queueCount - aloneCount // The queues that a node's failure must visit.
     const neededMs = timeoutMsFor(failover, count)
     const presentMs = this.#wantedMs * MISSED_HEARTBEATS_MAX

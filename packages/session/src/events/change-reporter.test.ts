@@ -1,15 +1,14 @@
-import { changeFacts, FEATURE_FLAG_NAMES } from '@warren/model'
+import { changeFacts } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { BrokerCluster } from '../../../amqp/test-support/broker-cluster.ts'
 import { ChangeReporter } from './change-reporter.ts'
 
 describe('a reporter', () => {
-  function setUp(flags = FEATURE_FLAG_NAMES) {
+  function setUp() {
     const [proposals, timers, reported, warnings] = [[], [], [], []]
     const reporter = new ChangeReporter({
       nodeName: 'rabbit@a',
       metadata: {
-        current: { featureFlags: new Set(flags) },
         propose: ({ entries }, done) => proposals.push({ names: entries.map(({ name }) => name), done }),
       },
       clock: { wallMs: () => 1, nowMs: () => 1 },
@@ -71,13 +70,6 @@ describe('a reporter', () => {
     purge('refused', 'accessRefused')
     reporter.stop()
     expect(proposals.map(({ names }) => names)).toEqual([['refused']])
-  })
-
-  test('proposes nothing without the feature flag', () => {
-    const { purge, proposals, reported } = setUp([])
-    purge('a')
-    expect(proposals).toEqual([])
-    expect(reported).toEqual(['a'])
   })
 })
 

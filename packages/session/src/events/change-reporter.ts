@@ -16,7 +16,6 @@ import {
   type ChangeSubject,
   changeEntry,
   describeEvent,
-  hasCapability,
   type Initiator,
   type MetadataEvent,
   type Proposal,
@@ -125,9 +124,8 @@ export class ChangeReporter {
   }
 
   #add(entry: ChangeEntry, isCount = false): void {
-    const { metadata, reported } = this.#options
-    reported(entry, isCount)
-    if (this.#state === 'stopped' || !hasCapability(metadata.current.featureFlags, 'changeHistory')) return
+    this.#options.reported(entry, isCount)
+    if (this.#state === 'stopped') return
 
     const isMinor = entry.error !== undefined || entry.messages === 0
     const dropped = (isMinor ? this.#minor : this.#urgent).add(entry)
