@@ -7,7 +7,7 @@ import { holdSeeds, seedsFrom } from './seeds.ts'
 
 test.skipIf(!hasReleasedCommit())('the simulator knows the flags of the previous release', () => {
   const { commit } = LAST_RELEASE
-  const source = String(execFileSync('git', ['grep', '-h', '', commit, '--', ':/packages/model/*feature-flags.ts']))
+  const source = String(execFileSync('git', ['grep', '-h', '', commit, '--', ':/packages/model/*-flags.ts']))
   const released = FEATURE_FLAG_NAMES.filter((name) => source.includes(`'${name}'`))
   expect(PREVIOUS_FLAGS).toEqual(released)
 })

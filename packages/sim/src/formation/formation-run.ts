@@ -10,7 +10,7 @@
  */
 import { longstr } from '@warren/codec'
 import { type PolicyName, present, type QueueName, type VhostName } from '@warren/kernel'
-import { hasCapability, REPLACED_MEMBER } from '@warren/model'
+import { REPLACED_MEMBER } from '@warren/model'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import { withServiceRules } from '../rules/service-rules.ts'
@@ -90,12 +90,11 @@ export class FormationRun {
 
   /** PLACE-14. A queue that was declared on too few nodes gets a replica on the new one, under load. */
   async #addNode(): Promise<void> {
-    const mustGrow = hasCapability(this.#cluster.newestMetadata.featureFlags, 'growsToDeclaredSize')
     await this.#declare(GROWING, 'quorum', 5)
     await this.#cluster.pass(this.#world.between(0, 1_000))
     await this.#start([this.#add('d')])
     const hasGrown = (): boolean => this.#cluster.newestMetadata.queue(VHOST, GROWING)?.syncSet.length === 4
-    if (mustGrow) await this.#cluster.poll('SIM-FORM-1: a small group grows', STEP_MS_MAX, hasGrown)
+    await this.#cluster.poll('SIM-FORM-1: a small group grows', STEP_MS_MAX, hasGrown)
   }
 
   #add(name: string): SimNode {

@@ -4,9 +4,7 @@
  * this history confirmed.
  */
 
-import { DEFAULT_CLUSTER_SETTINGS } from '@warren/cluster'
 import type { VhostName } from '@warren/kernel'
-import { hasCapability, type Metadata } from '@warren/model'
 import { ClusterSafety } from '../checkers/cluster-safety.ts'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import { FaultSchedule } from '../faults/fault-schedule.ts'
@@ -29,10 +27,6 @@ const PARTITION_MS = 7_000
 /** Enough for each kind of revocation to meet each kind of conflict in most runs. They are committed within `CHANGES_MS`. */
 const REVOKED_USERS = 16
 const CHANGES_MS = 1_000
-/** An election, the verdict that follows a refused connection, and the rest of the node's lease fit into this time. */
-const REFUSAL_MS = 10_000
-/** Half of `failover_timeout`, or two heartbeats, on a clock that is 10 % slow. */
-const STALE_MS_MAX = (2 * DEFAULT_CLUSTER_SETTINGS.heartbeatMs) / 0.9
 const FULL_MS_MIN = 2_000
 /** Together these entries exceed the reserve of a simulated Raft log. */
 const FILLERS = 30
@@ -88,8 +82,7 @@ export class MetadataRun {
     this.#reads = new VisibilityReads({
       world,
       nodes: () => this.#nodes.filter((node) => node.takesClients),
-      check: (node, metadata) =>
-        this.#workload.expectations('none', world.nowMs - this.#staleMsMax(node, metadata))(node, metadata),
+      check: (node, metadata) => this.#workload.expectations('none', world.nowMs)(node, metadata),
     })
     this.#operators = new Operators(world, {
       nodes: this.#nodes,
@@ -143,12 +136,6 @@ export class MetadataRun {
     }).run()
     await purges.check(this.#cluster, this.plan.isSteady)
     return this.#report(recoveryMs)
-  }
-
-  /** Until the feature flag is enabled, a node behind a rejecting firewall serves stale reads for the rest of its lease. */
-  #staleMsMax({ process }: MetadataNode, { featureFlags }: Metadata): number {
-    if (hasCapability(featureFlags, 'safePairs')) return 0 // A refusal alone ends no lease (EXIT-4).
-    return this.#network.wasRefused(process.name, this.#world.nowMs - REFUSAL_MS) ? STALE_MS_MAX : 0
   }
 
   /** Random faults rarely leave two sides serving for long, so these runs begin with such a partition. */

@@ -5,7 +5,7 @@
  * SIM-CHANGES-2 In a steady run, every member has each purge whose node kept running (REPORT-2), or had it in its own
  * history, even on the losing side of a partition. Only a full disk may keep that side from saving its history.
  */
-import { hasCapability, type Metadata } from '@warren/model'
+import type { Metadata } from '@warren/model'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { World } from '../world/world.ts'
 import type { MetadataNode } from './metadata-node.ts'
@@ -39,9 +39,7 @@ export class ReportedPurges {
     const serving = this.#members().filter((each) => each.takesClients && !each.process.isStopped)
     const node = serving[this.#purges.length % serving.length]
     const broker = node?.node.application?.broker
-    // The history begins with its feature flag.
-    const flags = node?.node.metadata?.featureFlags ?? new Set()
-    if (node !== undefined && broker !== undefined && hasCapability(flags, 'changeHistory')) {
+    if (node !== undefined && broker !== undefined) {
       const name = `purged-${this.#purges.length}`
       this.#purges.push({ name, node, incarnation: node.node.incarnation, wasRecorded: false })
       broker.changes.report({ action: 'purge', kind: 'queue', vhost: '/', name }, { messages: 1 })

@@ -54,10 +54,9 @@ export function drawPlan(world: World): RunPlan {
 
 /** Whether a node in a cluster with this many disc nodes may continue without their majority. */
 export function mayGoAlone(handling: PartitionHandling, discNodes: number): boolean {
-  // A node of a pair may continue alone with and without the capability.
-  const effective = effectiveHandling(handling, { discNodes, hasSafePairs: false })
+  const effective = effectiveHandling(handling, { discNodes, hasSafePairs: true })
   if (effective.kind === 'pauseIfAllDown') return effective.recover === 'autoheal'
-  return effective.kind === 'autoheal'
+  return effective.kind === 'autoheal' || effective.kind === 'pair'
 }
 
 function drawHandling(world: World, mode: Mode, listed: readonly string[]): PartitionHandling {

@@ -37,12 +37,10 @@ export class SimNetwork {
   readonly #world: World
   /** `from>to` for each direction that is cut. */
   readonly #cut = new Set<string>()
-  /** `from>to` for each direction in which a firewall resets connections and refuses new ones, with its `to`. */
-  readonly #refusing = new Map<string, string>()
+  /** `from>to` for each direction in which a firewall resets connections and refuses new ones. */
+  readonly #refusing = new Set<string>()
   /** By `from>to`. */
   readonly #congestionMs = new Map<string, number>()
-  /** By process: the last time at which a firewall stopped refusing connections to it. */
-  readonly #refusedUntilMs = new Map<string, number>()
 
   constructor(world: World) {
     this.#world = world
@@ -55,7 +53,7 @@ export class SimNetwork {
 
   /** As `hasFaults`, for the links from and to one process. */
   hasFaultAt(process: string): boolean {
-    return this.hasFaults && [...this.#cut, ...this.#refusing.keys()].some((link) => link.split('>').includes(process))
+    return this.hasFaults && [...this.#cut, ...this.#refusing].some((link) => link.split('>').includes(process))
   }
 
   cut(from: string, to: string): void {
@@ -68,21 +66,12 @@ export class SimNetwork {
 
   healAll(): void {
     this.#cut.clear()
-    for (const to of this.#refusing.values()) this.#refusedUntilMs.set(to, this.#world.nowMs)
     this.#refusing.clear()
   }
 
   setRefusing(from: string, to: string, isRefusing: boolean): void {
-    if (this.isRefusing(from, to)) this.#refusedUntilMs.set(to, this.#world.nowMs)
-    if (isRefusing) this.#refusing.set(`${from}>${to}`, to)
+    if (isRefusing) this.#refusing.add(`${from}>${to}`)
     else this.#refusing.delete(`${from}>${to}`)
-  }
-
-  /** Whether a firewall has refused connections to the process at any time since `sinceMs`. */
-  wasRefused(to: string, sinceMs: number): boolean {
-    return (
-      [...this.#refusing.values()].includes(to) || (this.#refusedUntilMs.get(to) ?? Number.NEGATIVE_INFINITY) >= sinceMs
-    )
   }
 
   isRefusing(from: string, to: string): boolean {

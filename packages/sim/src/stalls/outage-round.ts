@@ -7,7 +7,6 @@
  */
 import { plainToTable } from '@warren/codec'
 import { present, type QueueName, type VhostName } from '@warren/kernel'
-import { hasCapability } from '@warren/model'
 import type { SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
 import type { World } from '../world/world.ts'
@@ -21,8 +20,6 @@ const BODY_BYTES_MAX = 30_000
 const INTERVAL_MS_MAX = 150
 /** On either side of both timeouts together. */
 const OUTAGE_MS_MAX = 5_000
-/** Shorter than both timeouts together, after which a stalled node restarts its application. */
-const SHORT_STALL_MS_MAX = 1_500
 /** A receiver reports its publishes once a second, and a stall is detected within another. */
 const IN_TRANSIT_MS = 2_500
 const RECOVERY_MS_MAX = 30_000
@@ -58,12 +55,9 @@ export class OutageRound {
     for (const queue of [QUEUE, STREAM]) await this.#check(queue)
   }
 
-  async #outage(mayRestartHolder: boolean): Promise<void> {
+  async #outage(restartsHolder: boolean): Promise<void> {
     const [world, cluster, leader] = [this.#world, this.#cluster, this.#leader]
-    // Until the flag is enabled, a restart of the leader skips the publishes in transit, as in the previous release.
-    const mayRestart = hasCapability(present(leader.metadata).featureFlags, 'replayAfterRestart')
-    const restartsHolder = mayRestartHolder && mayRestart
-    const kind = present(world.pick(mayRestart ? ['stall', 'stop', 'crash'] : ['stall']))
+    const kind = present(world.pick(['stall', 'stop', 'crash']))
     await cluster.pass(world.between(1, 1000))
     if (restartsHolder) {
       // The check knows only when a message was published, so none from an earlier outage may still be in transit.
@@ -77,9 +71,7 @@ export class OutageRound {
     if (kind === 'stall') leader.process.stop()
     else if (kind === 'crash') leader.crash()
     else await this.#stopApp(leader)
-    await cluster.pass(
-      world.between(restartsHolder ? IN_TRANSIT_MS : 1, mayRestart ? OUTAGE_MS_MAX : SHORT_STALL_MS_MAX),
-    )
+    await cluster.pass(world.between(restartsHolder ? IN_TRANSIT_MS : 1, OUTAGE_MS_MAX))
 
     if (restartsHolder) {
       this.#doubleFailuresMs.push(beganMs)

@@ -14,7 +14,7 @@
 import type { PartitionHandling } from '@warren/cluster'
 import { plainToTable } from '@warren/codec'
 import { present, type QueueName, type VhostName } from '@warren/kernel'
-import { hasCapability, type QueueRecord, tieBreakerRecord } from '@warren/model'
+import { type QueueRecord, tieBreakerRecord } from '@warren/model'
 import { type NodeSettings, unreachableTimeoutMs } from '../cluster/node-options.ts'
 import { DEFAULT_SETTINGS, SimCluster } from '../cluster/sim-cluster.ts'
 import type { SimNode } from '../cluster/sim-node.ts'
@@ -154,7 +154,7 @@ export class StallRun {
    * The quorum queue fails over before the second timeout, and an auto-delete queue can be declared again. Returns the check
    * of a declaration that waits for the node.
    */
-  async #takeOver(round: Round): Promise<(() => Promise<void>) | undefined> {
+  async #takeOver(round: Round): Promise<() => Promise<void>> {
     const { victim, other, contested, replicated } = round
     const hasMoved = (): boolean => this.#record(other, replicated)?.leader !== victim.id
     await this.#cluster.until('SIM-STALL-2: the quorum queue has a new leader', VERDICT_MS_MAX, hasMoved)
@@ -163,10 +163,6 @@ export class StallRun {
     const count = await client.declare(contested)
     if (count !== 0 || !(await client.publish(contested.queue)))
       this.#world.fail(`SIM-STALL-3: ${contested.queue} was not replaced: ${client.closedWith}`)
-    if (!hasCapability(present(other.metadata).featureFlags, 'keepsStalledQueues')) {
-      client.close()
-      return undefined
-    }
 
     const transient = present(round.queues[1])
     const declared = client.beginDeclare(transient)

@@ -166,7 +166,7 @@ export const WORKLOAD_FAULTS: readonly PlantedFault[] = [
     'enqueues-a-replayed-publish-again': ['if (this.#next < this.#firstNew) return false', '', 'REPLAY-2'],
   }),
   ...onlyIn('unconfirmed', 'packages/broker/src/queues/remote/peers/server/producer-intake.ts', {
-    // As in 0.7.0, only the direct successor accepts the messages that a former leader forwards.
+    // Only the direct successor accepts the messages that a former leader forwards.
     'drops-publishes-after-two-moves': [
       '(flags & PRODUCE_LATE) !== 0 //',
       '(flags & PRODUCE_LATE) !== 0 || ((flags & PRODUCE_HAD) !== 0 && firstEpoch + 1 < queue.epoch) //',
