@@ -79,7 +79,6 @@ export {
   isApplicableTo,
   isAtLeast,
   keyExcludingClassic,
-  limitsClassicDeliveries,
   listedNodes,
   losesClassicQueues,
   policyOrigin,
@@ -146,7 +145,7 @@ export * from './schema/argument-names.ts'
 export * from './schema/change-entry.ts'
 export * from './schema/command.ts'
 export * from './schema/domain-error.ts'
-export { type FeatureFlag, WARREN_0_8, WARREN_0_9 } from './schema/feature-flags.ts'
+export { type FeatureFlag, WARREN_0_9 } from './schema/feature-flags.ts'
 export {
   groupNodes,
   namedNodes,

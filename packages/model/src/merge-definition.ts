@@ -29,7 +29,6 @@ import { isLeaderRecord } from './state/pair-roles.ts'
 import { definitionKey, keyOf } from './state/partition-rules.ts'
 import { isRemoval } from './state/recent-definitions.ts'
 import { type MetadataState, parameterKey } from './state/state.ts'
-import { hasCapability } from './upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from './users/old-password.ts'
 
 type Decide = (state: MetadataState, command: Command) => Decision
@@ -128,7 +127,7 @@ function decideMerged(state: MetadataState, command: Command, decide: Decide): D
 
 /** MERGE-6. Whether a merged user or vhost is recorded although it is as it was, for the sake of a third side. */
 function recordsRevocations({ featureFlags }: MetadataState): boolean {
-  return hasCapability(featureFlags, 'carriesRevocations')
+  return !followsOldRule(featureFlags, 'revocationsAreNotCarried')
 }
 
 /** Returns the command that deletes the definition, for the kinds that other definitions can depend on. */

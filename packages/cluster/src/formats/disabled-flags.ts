@@ -2,7 +2,7 @@
  * A node that waits for the required feature flags (REQUIRED-1) can be the Raft leader. Until they are enabled, it may append
  * only entries that the cluster's former release can read, because a member may still return to that release.
  */
-import { type Command, followsOldRule, type Metadata } from '@warren/model'
+import { CHANGED_TYPE, type Command, followsOldRule, type Metadata } from '@warren/model'
 import type { RaftNode } from '@warren/raft'
 import type { LocalMember } from '../interfaces/metadata-access.ts'
 
@@ -41,4 +41,14 @@ export function mayLackFlagAfterOutage({ metadata, node, self }: Leader): boolea
 /** Before 0.1.0 a node did not report its applied index, and does not do so until the flag is enabled. */
 export function reportsAppliedIndexes({ featureFlags }: Metadata): boolean {
   return !followsOldRule(featureFlags, 'changesAreNotAwaited')
+}
+
+/** Before 0.8.0 `auto` meant `autoheal` for one or two disc nodes, and the metadata had none of the records of a pair. */
+export function hasPairRules({ featureFlags }: Metadata): boolean {
+  return !followsOldRule(featureFlags, 'pairsAutoheal')
+}
+
+/** The value that records a member's change of type. Before 0.8.0 it was that of a lost disk. */
+export function changedTypeValue({ featureFlags }: Metadata): string {
+  return followsOldRule(featureFlags, 'typeChangesAreReplacements') ? 'true' : CHANGED_TYPE
 }

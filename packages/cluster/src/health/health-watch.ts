@@ -98,7 +98,7 @@ export class HealthWatch implements OwnDisk {
     }
   }
 
-  /** A node of 0.7.0 reports only the alarms that it has raised. */
+  /** The resources for which the node has an alarm, or is near one. */
   #nearAlarmsOf(node: NodeId): readonly ('memory' | 'disk')[] {
     const { self, ownVitals, vitals } = this.#host
     const { alarms = [], nearAlarms = [] } = (node === self.id ? ownVitals() : vitals(node)) ?? {}

@@ -1,13 +1,13 @@
 /** Chooses the peers whose exit this node must be able to prove, and has the lanes watch them (exit-evidence.ts). */
-import { hasCapability, type MemberRecord } from '@warren/model'
+import type { MemberRecord } from '@warren/model'
 import type { ClusterHost } from './cluster-host.ts'
 
 /**
  * EXIT-4. Whether this node, as the Raft leader, needs more than a refused connection to know that the member has exited.
- * No firewall separates the nodes of one group, and an older release cannot be watched.
+ * No firewall separates the nodes of one group.
  */
-export function needsExitEvidence({ self, metadata }: ClusterHost, { firstNode }: MemberRecord): boolean {
-  return self.role === 'disc' && firstNode !== self.name && hasCapability(metadata.featureFlags, 'safePairs')
+export function needsExitEvidence({ self }: ClusterHost, { firstNode }: MemberRecord): boolean {
+  return self.role === 'disc' && firstNode !== self.name
 }
 
 export class WatchedPeers {

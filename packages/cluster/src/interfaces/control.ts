@@ -31,7 +31,7 @@ export interface PeerIdentity {
   readonly process?: string
   /** The inter-node port. Absent from ctl. */
   readonly clusterPort?: number
-  /** The version of Warren. Absent from ctl and from 0.7.0. */
+  /** The version of Warren. Absent from ctl, and from the releases that are too old for this cluster. */
   readonly release?: string
 }
 

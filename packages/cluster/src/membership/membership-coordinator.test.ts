@@ -42,7 +42,7 @@ test.each([
 })
 
 test.each([
-  ['a timeout as temporary', { ...JOIN, name: 'cluster.joinSite' }, 'timeout', { kind: 'unavailable', text: 'why' }],
+  ['a timeout as temporary', JOIN, 'timeout', { kind: 'unavailable', text: 'why' }],
   ['a refusal as temporary', JOIN, 'refused', { kind: 'unavailable', text: 'why' }],
 ])('a follower relays %s', (_, type, kind, response) => {
   const { node } = coordinating(FOLLOWER)

@@ -8,11 +8,9 @@
 
 import { type Lineage, type NodeId, type NodeName, ok, type Result } from '@warren/kernel'
 import {
-  CHANGED_TYPE,
   type Command,
   DEFAULT_SITE,
   FOUNDING_LINEAGE,
-  hasCapability,
   type MemberRecord,
   mayMemberReturn,
   missingFeatureFlags,
@@ -21,12 +19,12 @@ import {
   possibleSplitRecord,
   wasReplaced,
 } from '@warren/model'
+import { changedTypeValue } from '../formats/disabled-flags.ts'
 import type { ClusterHost } from '../host/cluster-host.ts'
 import type { Peer } from '../interfaces/control.ts'
 import type { ProposeDone, RequestDone } from '../interfaces/metadata-access.ts'
 import {
   JOIN,
-  JOIN_NAMES,
   type JoinAnswer,
   type JoinQuestion,
   LEAVE,
@@ -88,8 +86,7 @@ export class MembershipCoordinator {
     this.#host = host
     this.#startsLineages = startsLineages
     this.#replacement = new MemberReplacement(host)
-    for (const name of JOIN_NAMES)
-      this.#handleAtLeader({ ...JOIN, name }, (question, answer) => this.#join(question, answer))
+    this.#handleAtLeader(JOIN, (question, answer) => this.#join(question, answer))
     this.#handleAtLeader(LEAVE, (question, answer) => this.#leave(question, answer))
     this.#handleAtLeader(STOPPING, (question, answer) => this.#stopping(question, answer))
     this.#handleAtLeader(REJOIN, (question, answer) => this.#rejoin(question, answer))
@@ -254,7 +251,7 @@ export class MembershipCoordinator {
       const votes = (voter: NodeId): boolean => stays(voter) || this.#host.awaitsFlags(voter)
       if (!hasQuorumWithout(node.configuration, id, votes)) return 'again'
       const member = metadata.member(id)
-      const value = hasCapability(metadata.featureFlags, 'restoresExactGroupSizes') ? CHANGED_TYPE : 'true'
+      const value = changedTypeValue(metadata)
       if (willRejoin === true && member !== undefined && !this.#recordReplacement(member.name, recording, value))
         return 'again'
       const [next = id] = leavers

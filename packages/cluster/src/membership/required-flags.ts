@@ -11,7 +11,7 @@ import { FEATURE_FLAG_NAMES, type MemberRecord, missingRequiredFlags, PREVIOUS_R
 import type { ClusterHost } from '../host/cluster-host.ts'
 import { answerPeers, jsonPayload, NO_PAYLOAD, type RequestType } from '../protocol/request-type.ts'
 
-/** The answer is the flags that the member supports. The previous release refuses the request. */
+/** The answer is the flags that the member supports. Those of the previous release lack the newest one. */
 const SUPPORTED_FLAGS: RequestType<undefined, readonly string[]> = {
   name: 'cluster.supportedFlags',
   question: NO_PAYLOAD,

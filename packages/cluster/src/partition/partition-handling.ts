@@ -3,7 +3,8 @@
  * a new lineage, or keep serving without metadata changes.
  */
 import type { NodeName } from '@warren/kernel'
-import { discMembers, hasCapability, type Metadata } from '@warren/model'
+import { discMembers, type Metadata } from '@warren/model'
+import { hasPairRules } from '../formats/disabled-flags.ts'
 
 export type PartitionHandling =
   | { readonly kind: 'auto' | 'pauseMinority' | 'ignore' | 'autoheal' }
@@ -23,7 +24,7 @@ const DISC_NODES_FOR_MAJORITY = 3
 /** The facts on which the meaning of `auto` depends. */
 export interface ClusterShape {
   readonly discNodes: number
-  /** The capability `safePairs`. */
+  /** False only while the node waits for the required feature flags. */
   readonly hasSafePairs: boolean
 }
 
@@ -31,7 +32,7 @@ export interface ClusterShape {
 export type EffectiveHandling = PartitionHandling | { readonly kind: 'pair' }
 
 export function shapeOf(metadata: Metadata): ClusterShape {
-  return { discNodes: discMembers(metadata).length, hasSafePairs: hasCapability(metadata.featureFlags, 'safePairs') }
+  return { discNodes: discMembers(metadata).length, hasSafePairs: hasPairRules(metadata) }
 }
 
 /** Resolves `auto`. With fewer than three disc nodes any loss ends the majority, so a majority cannot decide. */

@@ -1,9 +1,9 @@
-import { FEATURE_FLAG_NAMES, flagFor } from '@warren/model'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { addVhost, TestCluster } from '../../test-support/test-cluster.ts'
+import { ExitEvidence } from './exit-evidence.ts'
 
-function form(discNodes, victimName, options = {}) {
-  const cluster = new TestCluster(options)
+function form(discNodes, victimName) {
+  const cluster = new TestCluster()
   const [first] = cluster.running(...discNodes)
   const ram = cluster.add('r')
   ram.join(first, 'ram')
@@ -32,15 +32,17 @@ describe.each([
     expect(lost.service.isCurrent(cluster.time.nowMs())).toBe(false)
   })
 
-  test(`a change after a crash of ${victim} waits no longer than without the feature flag`, () => {
-    const waitedMs = (options) => {
-      const { cluster, lost, survivor } = form(discNodes, victim, options)
+  test(`a change after a crash of ${victim} waits no longer than if a refused connection proved the exit`, () => {
+    const waitedMs = () => {
+      const { cluster, lost, survivor } = form(discNodes, victim)
       const crashedAtMs = cluster.time.nowMs()
       lost.crash()
       expect(survivor.commit(addVhost('new')).ok).toBe(true)
       return cluster.time.nowMs() - crashedAtMs
     }
-    const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== flagFor('safePairs'))
-    expect(waitedMs({})).toBeLessThanOrEqual(waitedMs({ featureFlags }))
+    const withEvidenceMs = waitedMs()
+    const hasEnded = vi.spyOn(ExitEvidence.prototype, 'hasEnded').mockReturnValue(true)
+    onTestFinished(() => hasEnded.mockRestore())
+    expect(withEvidenceMs).toBeLessThanOrEqual(waitedMs())
   })
 })

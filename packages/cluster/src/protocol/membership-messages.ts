@@ -21,7 +21,7 @@ export interface JoinQuestion {
   readonly site?: string | undefined
   /** Set by an additional node of a node group. */
   readonly firstNode?: NodeName | undefined
-  /** The operator, for the history of changes. The leader checks it with `parseActor`, and one of 0.7.0 ignores it. */
+  /** The operator, for the history of changes. The leader checks it with `parseActor`. */
   readonly actor?: Actor | undefined
 }
 export type JoinAnswer =
@@ -39,7 +39,7 @@ export type JoinAnswer =
 export interface LeaveQuestion {
   readonly id: NodeId
   readonly isForget: boolean
-  /** The node joins again under its name, and then gets its replicas back. A leader of 0.7.0 ignores this. */
+  /** The node joins again under its name, and then gets its replicas back. */
   readonly willRejoin?: true
   /** As in `JoinQuestion`. */
   readonly actor?: Actor | undefined
@@ -94,9 +94,6 @@ export const JOIN: RequestType<JoinQuestion, JoinAnswer> = {
   timeoutMs: 10_000,
 }
 
-/** A node of 0.7.0 uses one of the other names if it has a site, or is an additional node of a node group. */
-export const JOIN_NAMES: readonly string[] = [JOIN.name, 'cluster.joinSite', 'cluster.joinGroup']
-
 /** Asks the leader, through any member, to remove a member. */
 export const LEAVE: RequestType<LeaveQuestion, LeaveAnswer> = {
   name: 'cluster.leave',
@@ -125,7 +122,7 @@ export const STOPPING: RequestType<StoppingQuestion, StoppingAnswer> = {
 }
 
 /** The requests that a non-member may send. */
-export const NON_MEMBER_REQUESTS: readonly string[] = [...JOIN_NAMES, LEAVE.name, MEMBERSHIP.name]
+export const NON_MEMBER_REQUESTS: readonly string[] = [JOIN.name, LEAVE.name, MEMBERSHIP.name]
 
 /** Whether the field `joined` is absent or a point in the history. */
 export function hasValidJoin(value: unknown): boolean {

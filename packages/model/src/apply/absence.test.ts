@@ -1,7 +1,9 @@
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
 import { addStandby, clusterAfter, nodeUnreachable, startLineage, wren } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
+  allFlagsExcept,
   currentCluster,
   currentNodeUp,
   declareExchange,
@@ -18,7 +20,7 @@ import { setPolicy } from '../policies/policy.arbitrary.ts'
 import { possibleSplitRecord, possibleSplits } from '../possible-splits.ts'
 import { MQTT_NODE_PREFIX } from '../routing/mqtt/subscription-bindings.ts'
 import type { Command } from '../schema/command.ts'
-import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '../upgrades/flag-table.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const ofPeriod = (kind: string, node: NodeId, returns: number) => ({ kind, node, incarnation: 1, returns }) as Command
 const unreachable = (node: NodeId, returns = 0) => ofPeriod('nodeUnreachable', node, returns)
@@ -74,7 +76,7 @@ test.each<[string, Command, string]>([
 test.each([
   ['exclusive', FEATURE_FLAG_NAMES],
   ['auto-delete', FEATURE_FLAG_NAMES],
-  ['transient', REQUIRED_FLAG_NAMES],
+  ['transient', allFlagsExcept(oldFlag('warren_0.8.0'))],
 ])('a declaration replaces the %s queue of an unreachable node (ABSENCE-4)', (name, featureFlags) => {
   const replica = cluster(featureFlags)
   const before = replica.queue(name)?.uid

@@ -14,7 +14,6 @@ import { withSiblings } from '../state/groups/node-groups.ts'
 import { unreachedRamNodes, unreachedRecord } from '../state/pair-roles.ts'
 import { countStreamRestores } from '../state/sites/standby-restore.ts'
 import { type MetadataState, parameterKey } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { rewriteForFlag } from './formats/flag-rewrites.ts'
 import { expelMember } from './member.ts'
 import { takeAllDown, takeOver } from './node.ts'
@@ -118,7 +117,8 @@ export function decideStartLineage(state: MetadataState, command: StartLineage):
 function recordUnreachedRamNodes(target: Change): void {
   const { featureFlags, members, parameters } = target.state
   const primary = [...members.values()].filter(({ isStandby }) => !isStandby)
-  if (!hasCapability(featureFlags, 'safePairs') || primary.filter(({ role }) => role === 'disc').length > 2) return
+  if (followsOldRule(featureFlags, 'pairsAutoheal')) return
+  if (primary.filter(({ role }) => role === 'disc').length > 2) return
 
   const recorded = unreachedRamNodes({ parameter: (place) => parameters.get(parameterKey(place)) })
   const unreached = primary.filter(

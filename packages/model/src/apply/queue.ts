@@ -32,7 +32,6 @@ import { spreadInGroup } from '../state/groups/node-groups.ts'
 import { isWanted, placeGroup, placeNew, placesOf } from '../state/placement.ts'
 import { standbyFor } from '../state/sites/standby-placement.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { removeExchange, removeInbound } from './binding.ts'
 import { withHealthyLeader } from './members/demotion.ts'
 import { queueLimitReached } from './parameter.ts'
@@ -75,7 +74,7 @@ export function decideDeclareQueue(state: MetadataState, command: DeclareQueue):
 function lacksSource(state: MetadataState, { vhost, name, arguments: declared }: DeclareQueue): boolean {
   const source = retainedFrom(name)
   if (source === undefined || state.queue(vhost, source) !== undefined) return false
-  return !hasCapability(state.featureFlags, 'unroutableRetention') || !mayLackSource(name, declared)
+  return followsOldRule(state.featureFlags, 'retentionNeedsSource') || !mayLackSource(name, declared)
 }
 
 /** ABSENCE-4. Auto-delete exchanges stay, because the client has just declared them and is about to bind the new queue. */
@@ -161,7 +160,7 @@ export function decideDeleteQueue(state: MetadataState, command: DeleteQueue): D
 /** DROPPED-1. A queue without a dead-letter exchange has retained its messages only because of `retain-dropped`. */
 function keepsRetained(state: MetadataState, queue: QueueRecord, { epoch, unusedMs }: DeleteQueue): boolean {
   const isAutomatic = unusedMs !== undefined || (queue.autoDelete && epoch !== undefined)
-  return isAutomatic && !isRetaining(queue) && hasCapability(state.featureFlags, 'unroutableRetention')
+  return isAutomatic && !isRetaining(queue) && !followsOldRule(state.featureFlags, 'retentionNeedsSource')
 }
 
 function detachRetained(target: Change, retained: QueueRecord): void {

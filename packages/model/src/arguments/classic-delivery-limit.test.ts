@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { clusterAfter, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
+import { flagThatEnds } from '../formats/old-rules.ts'
 import { allFlagsExcept, currentCluster, hare, vhost } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { flagFor } from '../upgrades/capabilities.ts'
 
 const LIMIT = { 'delivery-limit': 3 }
 const policy = (definition, applyTo = 'queues') => setPolicy('p', '', definition, { applyTo })
@@ -55,7 +55,7 @@ test.each([
 })
 
 test('the feature flag lifts the limit of a classic queue, and not that of a quorum queue', () => {
-  const name = flagFor('safeClassicDeliveryLimit')
+  const name = flagThatEnds('classicLimitsDiscard')
   const replica = currentCluster([hare], allFlagsExcept({ name }))
   for (const command of [queueWith('q', {}), queueWith('quorum', QUORUM_TYPE), policy(LIMIT)]) replica.do(command)
   expect(replica.queue('q').settings.deliveryLimit).toBe(3)

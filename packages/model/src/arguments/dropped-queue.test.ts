@@ -2,6 +2,7 @@ import { type FieldTable, longstr, plainToTable } from '@warren/codec'
 import { present } from '@warren/kernel'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { changeQueue, clusterAfter, exchangeWith, guest, QUORUM_TYPE, queueWith } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   allFlagsExcept,
   bootstrapped,
@@ -17,7 +18,6 @@ import {
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { WARREN_0_8 } from '../schema/feature-flags.ts'
 import { retainedFrom } from '../schema/names.ts'
 import type { QueueRecord } from '../schema/record.ts'
 import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
@@ -151,7 +151,7 @@ describe('the messages of a source that is deleted automatically (DROPPED-1)', (
   test.each([
     ['on request', EXPIRING, { unusedMs: undefined }, FEATURE_FLAG_NAMES],
     ['that has only retain-dropped', { 'x-retain-dropped': 5, 'x-expires': 5 }, {}, FEATURE_FLAG_NAMES],
-    ['before the feature flag', EXPIRING, {}, allFlagsExcept(WARREN_0_8)],
+    ['before the feature flag', EXPIRING, {}, allFlagsExcept(oldFlag('warren_0.8.0'))],
   ])('are deleted with a source %s', (_, declared, facts, flags) => {
     const cluster = withRetained(declared, currentCluster([hare], flags))
 

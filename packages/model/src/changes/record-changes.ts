@@ -1,21 +1,22 @@
 /** Adds the changes of applied commands, and those that nodes report, to the history. */
+
 import type { VhostName } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { type RecordChanges, recordedText } from '../schema/change-entry.ts'
 import type { Proposal } from '../schema/command.ts'
 import type { MetadataEvent } from '../schema/metadata-event.ts'
 import { change, type Decision } from '../state/decision.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { type ChangedMetadata, describeEvent } from './describe-event.ts'
 
-/** Returns `events`. The history needs its feature flag, because a snapshot of an older node would lack it (CHANGES-1). */
+/** Adds the events to the history of changes (CHANGES-1), and returns them. */
 export function recordEvents(
   state: MetadataState,
   metadata: ChangedMetadata,
   proposal: Proposal | undefined,
   events: readonly MetadataEvent[],
 ): readonly MetadataEvent[] {
-  if (proposal?.origin === undefined || !hasCapability(state.featureFlags, 'changeHistory')) return events
+  if (proposal?.origin === undefined || followsOldRule(state.featureFlags, 'changesLackHistory')) return events
   for (let i = 0; i < events.length; i += 1) {
     const event = events[i] as MetadataEvent // Within bounds.
     for (const entry of describeEvent(event, proposal, metadata)) state.changes.add(entry, state.appliedIndex)

@@ -1,5 +1,5 @@
 /**
- * The feature flags of the releases up to 0.7.0, in the order in which they are enabled. None is ever removed or renamed:
+ * The feature flags of the releases up to 0.8.0, in the order in which they are enabled. None is ever removed or renamed:
  * Raft logs and snapshots contain them, and `enable_feature_flag` accepts them.
  */
 import { type FeatureFlag, stableFlag } from '../schema/feature-flags.ts'
@@ -119,4 +119,8 @@ export const OLD_FLAGS: readonly FeatureFlag[] = [
     'setDemotion',
   ]),
   stableFlag('warren_0.7.0', 'The changes of Warren 0.7.0 that every node must support; changelog.md lists them'),
+  stableFlag('warren_0.8.0', 'The changes of Warren 0.8.0 that every node must support; changelog.md lists them', [
+    'endPasswordOverlap',
+    'recordChanges',
+  ]),
 ]

@@ -59,6 +59,24 @@ const ENDED_BY = {
   importedPoliciesAreFixed: 'warren_0.7.0',
   /** A queue without mirrors keeps no earlier epochs for its parted replicas. */
   partedEpochsAreDropped: 'warren_0.7.0',
+  /** With one or two disc nodes, `auto` means `autoheal`, and no arbiter or unreached ram node is recorded. */
+  pairsAutoheal: 'warren_0.8.0',
+  /** A policy's delivery-limit discards the messages of every classic queue that it matches. */
+  classicLimitsDiscard: 'warren_0.8.0',
+  /** A queue of dropped messages exists only as long as its source. */
+  retentionNeedsSource: 'warren_0.8.0',
+  /** A declaration replaces any transient queue of an unreachable node with an empty one. */
+  stalledQueuesAreReplaced: 'warren_0.8.0',
+  /** A quorum queue or stream that was declared on too few nodes grows only by an operator. */
+  smallGroupsStaySmall: 'warren_0.8.0',
+  /** A policy that lists other nodes removes an in-sync mirror before its replacement is in sync. */
+  unlistedMirrorsLeaveAtOnce: 'warren_0.8.0',
+  /** A member that changes its type is recorded like one that has lost its disk. */
+  typeChangesAreReplacements: 'warren_0.8.0',
+  /** A merge records what the losing side has revoked only if it changes the user on the winning side. */
+  revocationsAreNotCarried: 'warren_0.8.0',
+  /** The metadata has no history of changes. */
+  changesLackHistory: 'warren_0.8.0',
 } as const
 
 export type OldRule = keyof typeof ENDED_BY

@@ -3,11 +3,12 @@
  * their records at once would stall every node of the cluster at the same moment. A record is instead updated when it
  * is next read, with the same result on every replica.
  */
+
 import type { Epoch, NodeId } from '@warren/kernel'
+import { followsOldRule } from '../formats/old-rules.ts'
 import { mayMemberReturn } from '../recovery/member-state.ts'
 import type { EpochRecord, MemberRecord, QueueRecord } from '../schema/record.ts'
 import type { SiteChange } from '../schema/sites/site.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { afterRangesOf } from './index-ranges.ts'
 
 /** The last leader before a promotion may have given the standby replica nothing, so its predecessor stays too. */
@@ -50,7 +51,9 @@ export function awaitsReturn(
 /** ABSENCE-4. True for a queue that waits for an unreachable node, and would end with its clients anyway. */
 export function isReplaceable(queue: QueueRecord, featureFlags: ReadonlySet<string>): boolean {
   if (queue.durable || queue.state !== 'down') return false
-  return queue.exclusiveOwner !== undefined || queue.autoDelete || !hasCapability(featureFlags, 'keepsStalledQueues')
+  return (
+    queue.exclusiveOwner !== undefined || queue.autoDelete || followsOldRule(featureFlags, 'stalledQueuesAreReplaced')
+  )
 }
 
 /**

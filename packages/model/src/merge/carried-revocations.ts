@@ -5,7 +5,6 @@
 import type { MergeDefinition } from '../schema/command.ts'
 import { keyOf } from '../state/partition-rules.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { type LosingSide, unknownVhostDeletion } from './deleted-vhosts.ts'
 
 export interface RevokingSide extends LosingSide {
@@ -26,9 +25,7 @@ export function withRevoked(state: MetadataState, lost: MergeDefinition, side: R
     command.kind === 'addVhost' &&
     vhostDeletion === undefined &&
     side.vhostDeletions.some(({ name }) => name === command.name)
-  const deletionId = hasCapability(state.featureFlags, 'carriesRevocations')
-    ? (userDeletion ?? vhostDeletion)
-    : undefined
+  const deletionId = userDeletion ?? vhostDeletion
   return {
     ...lost,
     isRecreated: isRecreated && !isDeletionKnown,
@@ -42,8 +39,8 @@ export function withRevoked(state: MetadataState, lost: MergeDefinition, side: R
  * vhost as it is. Undefined if there is nothing to record.
  */
 export function asRecord(state: MetadataState, merged: MergeDefinition): MergeDefinition | undefined {
-  const { recent, featureFlags, users, vhosts } = state
-  if (!hasCapability(featureFlags, 'carriesRevocations') || recent.hasLastChangeOf(merged)) return undefined
+  const { recent, users, vhosts } = state
+  if (recent.hasLastChangeOf(merged)) return undefined
   const { deletionId, ...rest } = merged
   const { command } = merged
   const record = { ...rest, seen: recent.seenAfterConflict(merged), isRecreated: false }

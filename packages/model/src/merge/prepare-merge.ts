@@ -13,13 +13,13 @@ import { forkIndex, type LineageStart } from '../history/lineage.ts'
 import { withoutKnownDeletions, withoutUndoneDeletions } from '../history/recreated-users.ts'
 import type { MergeDefinition } from '../schema/command.ts'
 import { definitionKey } from '../state/partition-rules.ts'
-import { SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 import { asRecord, type RevokingSide, withRevoked } from './carried-revocations.ts'
 import { revocationsInVhost, type VhostDeletion, vhostDeletionsOf } from './deleted-vhosts.ts'
+import { onlySetsPasswords } from './formats/unstated-tags.ts'
 import { mayHarmQueues } from './promoted-site.ts'
 import { withNamesFreedFirst, withOwnUids } from './queue-copies.ts'
-import { asRevocation, grantsToReplacement, liftsRestriction, withoutUnsupportedOldPassword } from './revoked-access.ts'
+import { asRevocation, grantsToReplacement, liftsRestriction } from './revoked-access.ts'
 import { withPositionsFirst } from './shovel-positions.ts'
 import { isInUse } from './used-queues.ts'
 
@@ -80,13 +80,11 @@ export function prepareMerge(
   const skipped: MergeDefinition[] = []
   const addressed = withOwnUids(state, withoutKnownDeletions(withoutUndoneDeletions(definitions), known))
   for (const lost of withPositionsFirst(state, withNamesFreedFirst(state, addressed))) {
-    const merged = withRevoked(state, recent.withSharedChanges(withoutUnsupportedOldPassword(state, lost)), losingSide)
+    const merged = withRevoked(state, recent.withSharedChanges(lost), losingSide)
     const { command, seen, isRecreated } = merged
     const isConflict = [...recent.lastChanges(definitionKey(command) ?? '')].some((change) => !seen.includes(change))
     const { formerPasswords: hashes = [] } = merged
-    // A record of 0.7.0 does not state it. The tags are the same if each of its changes has replaced a password.
-    const onlySetsPasswords = hashes.length === lost.seen.length && hashes.length < SEEN_MAX
-    const hasSameTags = merged.hasSameTags ?? onlySetsPasswords
+    const hasSameTags = merged.hasSameTags ?? onlySetsPasswords(lost, hashes)
     const user = { formerPasswords: hashes, isReplaced: isRecreated && !isOutdated, hasSameTags, fork }
     const widensAccess =
       liftsRestriction(state, command, fork) || grantsToReplacement(state, command, fork, knownChanges)

@@ -13,7 +13,6 @@ import type { OldPassword, UserRecord } from '../schema/record.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import { type RecentDefinition, SEEN_MAX } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { hasSameOldPassword, withOldPassword } from '../users/old-password.ts'
 
 /** What the losing side knows about a user beyond its last change. */
@@ -106,13 +105,6 @@ function commonOldPassword(own: UserRecord, lost: UserRecord, currentHash: strin
     .flatMap(({ oldPassword }) => (oldPassword === undefined ? [] : [oldPassword.hash]))
     .map((hash) => ({ hash, expiresAtMs: Math.min(acceptedUntilMs(own, hash), acceptedUntilMs(lost, hash)) }))
     .find(({ hash, expiresAtMs }) => hash !== currentHash && expiresAtMs > 0)
-}
-
-/** A flag that only the losing side has enabled is not merged, so the winning side may be unable to store an old password. */
-export function withoutUnsupportedOldPassword({ featureFlags }: MetadataState, lost: MergeDefinition): MergeDefinition {
-  const { command } = lost
-  if (command.kind !== 'addUser' || hasCapability(featureFlags, 'passwordRotation')) return lost
-  return { ...lost, command: { kind: 'addUser', ...withOldPassword(command, undefined) } }
 }
 
 /**

@@ -9,7 +9,6 @@ import { compilePattern, type Pattern } from '../patterns/pattern.ts'
 import { retainedFrom, roleOf } from '../schema/names.ts'
 import { QUEUE_TYPE_NAMES, QUEUE_TYPES } from '../schema/queue-types.ts'
 import type { PolicyDefinition, PolicyRecord, PolicyTarget, QueueType } from '../schema/record.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import { appliedDefinition, isApplicableTo } from './policy-origin.ts'
 
 /**
@@ -126,7 +125,7 @@ export class Policy {
 
 /** Whether the `delivery-limit` of a policy with this target may discard the messages of classic queues (CLASSICLIMIT-1). */
 function discardsAtDeliveryLimit(applyTo: PolicyTarget, featureFlags: ReadonlySet<string>): boolean {
-  return applyTo === 'classic_queues' || !hasCapability(featureFlags, 'safeClassicDeliveryLimit')
+  return applyTo === 'classic_queues' || followsOldRule(featureFlags, 'classicLimitsDiscard')
 }
 
 /** As in RabbitMQ, a policy's empty pattern matches every name, unlike a permission's. */

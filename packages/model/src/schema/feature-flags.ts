@@ -18,13 +18,6 @@ export function stableFlag(name: string, description: string, commands: FeatureF
   return { name, description, stability: 'stable', commands }
 }
 
-/** One flag for all changes of 0.8.0 that an older member would misread. */
-export const WARREN_0_8 = stableFlag(
-  'warren_0.8.0',
-  'The changes of Warren 0.8.0 that every node must support; changelog.md lists them',
-  ['endPasswordOverlap', 'recordChanges'],
-)
-
 /** One flag for all changes of 0.9.0 that an older member would misread. */
 export const WARREN_0_9 = stableFlag(
   'warren_0.9.0',

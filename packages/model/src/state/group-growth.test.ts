@@ -1,10 +1,13 @@
 /** PLACE-14 */
+
 import { plainToTable } from '@warren/codec'
 import type { NodeId } from '@warren/kernel'
 import { describe, expect, test } from 'vitest'
 import { changeQueue, TRANSACTIONAL } from '../builders.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
 import {
   addMember,
+  allFlagsExcept,
   currentCluster,
   currentNodeUp,
   declareExchange,
@@ -13,7 +16,7 @@ import {
   setDraining,
 } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '../upgrades/flag-table.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 const QUORUM = { 'x-queue-type': 'quorum' }
 const OF_FIVE = { ...QUORUM, 'x-quorum-initial-group-size': 5 }
@@ -139,7 +142,7 @@ test('the growth ends once the declared replicas have been in sync', () => {
 })
 
 test('a queue from before the feature flag does not grow', () => {
-  const replica = declaredOn('a', QUORUM, REQUIRED_FLAG_NAMES)
+  const replica = declaredOn('a', QUORUM, allFlagsExcept(oldFlag('warren_0.8.0')))
   replica.do({ kind: 'enableFeatureFlag', name: FEATURE_FLAG_NAMES.at(-1) })
 
   join(replica, 'bc')

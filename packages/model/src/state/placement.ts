@@ -42,7 +42,6 @@ import { nodeGroupOf } from '../schema/groups/node-group.ts'
 import { isBelowMinimum } from '../schema/quorum.ts'
 import type { EpochRecord, MirrorPlaces, QueueRecord, ReplicaMove } from '../schema/record.ts'
 import { declaredGroupSize, isReplacing, replicaCount } from '../schema/replica-count.ts'
-import { hasCapability } from '../upgrades/capabilities.ts'
 import {
   mirrorsOnePerGroup,
   onePerFreeGroup,
@@ -198,7 +197,7 @@ export function placeNew(state: MetadataState, queue: QueueRecord): QueueRecord 
 /** PLACE-14, for a queue whose group has just been chosen. */
 function growingIfSmall(state: MetadataState, queue: QueueRecord): QueueRecord {
   const isSmall = replicaCount(queue) < declaredGroupSize(queue)
-  return isSmall && hasCapability(state.featureFlags, 'growsToDeclaredSize') ? { ...queue, isGrowing: true } : queue
+  return isSmall && !followsOldRule(state.featureFlags, 'smallGroupsStaySmall') ? { ...queue, isGrowing: true } : queue
 }
 
 /** PLACE-14. The size to which the group grows now, or 0. A minority of a group does not change the group. */
@@ -328,7 +327,7 @@ function mirrorsOf(state: MetadataState, queue: QueueRecord, places: MirrorPlace
 
 /** PLACE-15. The number of listed members that have no replica in sync. A node group counts once. */
 function missingInSync(state: MetadataState, { syncSet }: QueueRecord, places: MirrorPlaces): number {
-  if (places.mode !== 'nodes' || !hasCapability(state.featureFlags, 'keepsReplacedMirrors')) return 0
+  if (places.mode !== 'nodes' || followsOldRule(state.featureFlags, 'unlistedMirrorsLeaveAtOnce')) return 0
   const listed = [...state.members.values()].filter(({ id, isStandby }) => !isStandby && isWanted(state, id, places))
   return new Set(listed.map(nodeGroupOf)).size - listed.filter(({ id }) => syncSet.includes(id)).length
 }

@@ -1,9 +1,11 @@
 /** PLACE-15 */
+
 import type { NodeId } from '@warren/kernel'
 import { expect, test } from 'vitest'
-import { currentCluster, nodeDown, type Replica, setDraining } from '../metadata.arbitrary.ts'
+import { oldFlag } from '../formats/old-flags.arbitrary.ts'
+import { allFlagsExcept, currentCluster, nodeDown, type Replica, setDraining } from '../metadata.arbitrary.ts'
 import { setPolicy } from '../policies/policy.arbitrary.ts'
-import { FEATURE_FLAG_NAMES, REQUIRED_FLAG_NAMES } from '../upgrades/flag-table.ts'
+import { FEATURE_FLAG_NAMES } from '../upgrades/flag-table.ts'
 
 function list(replica: Replica, nodes: string): void {
   replica.do(setPolicy('p', '', { 'ha-mode': 'nodes', 'ha-params': [...nodes].map((node) => `rabbit@${node}`) }))
@@ -87,7 +89,7 @@ test('an unlisted leader that is drained hands over, and stays as a mirror', () 
 })
 
 test('before the feature flag, an unlisted mirror is removed at once', () => {
-  const replica = queueOn('ab', REQUIRED_FLAG_NAMES)
+  const replica = queueOn('ab', allFlagsExcept(oldFlag('warren_0.8.0')))
 
   list(replica, 'ac')
 

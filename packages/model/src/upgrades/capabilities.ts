@@ -3,7 +3,7 @@
  * flag of a release stands for many subjects. A command, queue argument, policy key or exchange type that is only
  * refused without its flag needs no row: its own declaration names the flag.
  */
-import { type FeatureFlag, WARREN_0_8 } from '../schema/feature-flags.ts'
+import type { FeatureFlag } from '../schema/feature-flags.ts'
 
 interface CapabilityRow {
   readonly flag: FeatureFlag
@@ -11,65 +11,8 @@ interface CapabilityRow {
   readonly without: string
 }
 
-const CAPABILITIES = {
-  replayAfterRestart: {
-    flag: WARREN_0_8,
-    without: 'A node that has restarted skips the publishes without confirms that were on their way to it.',
-  },
-  sharedInheritances: {
-    flag: WARREN_0_8,
-    without: 'If two moves at once involve an older node, a publish may be nacked, or stored twice without a confirm.',
-  },
-  resentStreamBatches: {
-    flag: WARREN_0_8,
-    without: 'Publishes without confirms that a stream has refused take a second longer to arrive.',
-  },
-  safeClassicDeliveryLimit: {
-    flag: WARREN_0_8,
-    without: "A policy's delivery-limit discards the messages of every classic queue that it matches.",
-  },
-  unroutableRetention: {
-    flag: WARREN_0_8,
-    without: 'A dead-lettered, due or committed message without a target is dropped, unless retain-dropped is set.',
-  },
-  safePairs: {
-    flag: WARREN_0_8,
-    without: 'With one or two disc nodes, `auto` means `autoheal`, so both sides of a partition serve clients.',
-  },
-  equalGroupFilters: { flag: WARREN_0_8, without: 'The members of a consumer group may have different filters.' },
-  keepsStalledQueues: {
-    flag: WARREN_0_8,
-    without: 'A declaration replaces any transient queue of an unreachable node with an empty one.',
-  },
-  growsToDeclaredSize: {
-    flag: WARREN_0_8,
-    without: 'A quorum queue or stream that was declared on too few nodes grows only by an operator.',
-  },
-  restoresExactGroupSizes: {
-    flag: WARREN_0_8,
-    without: 'After a node has changed its type, its queues regain their declared size, even after delete_member.',
-  },
-  requiredEncryption: {
-    flag: WARREN_0_8,
-    without: 'Members accept unencrypted connections, and dial them to a member that cannot encrypt.',
-  },
-  carriesRevocations: {
-    flag: WARREN_0_8,
-    without: 'A merge records what the losing side has revoked only if it changes the user on the winning side.',
-  },
-  ownFailoverTimeout: { flag: WARREN_0_8, without: 'Failover and leases follow net_ticktime.' },
-  changeHistory: { flag: WARREN_0_8, without: 'Changes reach the audit log and the event exchange, but no history.' },
-  passwordRotation: { flag: WARREN_0_8, without: 'A change of password that would keep the old one is refused.' },
-  shovelBacklogs: {
-    flag: WARREN_0_8,
-    without: 'A shovel from an exchange has an exclusive queue, and one from a topic a random container id.',
-  },
-  syncsMirrorsByDefault: { flag: WARREN_0_8, without: 'A policy without ha-sync-mode means manual.' },
-  keepsReplacedMirrors: {
-    flag: WARREN_0_8,
-    without: 'A policy that lists other nodes removes an in-sync mirror before its replacement is in sync.',
-  },
-} as const satisfies Record<string, CapabilityRow>
+/** A release's rows are deleted when its flag becomes required. Those that decide a command move to formats/old-rules.ts. */
+const CAPABILITIES = {} as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES
 

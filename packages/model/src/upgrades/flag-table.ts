@@ -1,15 +1,15 @@
 /** All feature flags that this version supports, and those that it requires. */
 import { OLD_FLAGS } from '../formats/old-flags.ts'
 import type { Command } from '../schema/command.ts'
-import { type FeatureFlag, WARREN_0_8, WARREN_0_9 } from '../schema/feature-flags.ts'
+import { type FeatureFlag, WARREN_0_9 } from '../schema/feature-flags.ts'
 
 /** Oldest first. A flag is never removed or renamed, because clusters have it enabled. */
-export const FEATURE_FLAGS: readonly FeatureFlag[] = [...OLD_FLAGS, WARREN_0_8, WARREN_0_9]
+export const FEATURE_FLAGS: readonly FeatureFlag[] = [...OLD_FLAGS, WARREN_0_9]
 
 export const FEATURE_FLAG_NAMES: readonly string[] = FEATURE_FLAGS.map(({ name }) => name)
 
 /** The oldest release that can be in one cluster with this one. The release procedure moves it. */
-export const PREVIOUS_RELEASE = '0.7.0'
+export const PREVIOUS_RELEASE = '0.8.0'
 
 /** The flags of `PREVIOUS_RELEASE`. No node serves while one of them is disabled (REQUIRED-1). */
 export const REQUIRED_FLAG_NAMES: readonly string[] = FEATURE_FLAG_NAMES.slice(

@@ -1,9 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { Partition, settle } from '../merge/partition.arbitrary.ts'
-import { allFlagsExcept, currentCluster, hare, mole } from '../metadata.arbitrary.ts'
+import { currentCluster, hare, mole } from '../metadata.arbitrary.ts'
 import { Metadata } from '../metadata.ts'
-import { WARREN_0_8 } from '../schema/feature-flags.ts'
-import { disabledFlagOf } from '../validation/disabled-flag.ts'
 import { validPasswordHashes } from './old-password.ts'
 
 const add = (passwordHash) => ({ kind: 'addUser', name: 'al', passwordHash, tags: ['management'] })
@@ -54,14 +52,6 @@ test('a snapshot and the state hash include the old password', () => {
   expect(metadata.hash()).not.toEqual(after(rotate('b', 101)).hash())
 })
 
-test.each([
-  [rotate('b'), WARREN_0_8.name],
-  [end, WARREN_0_8.name],
-  [set('b'), undefined],
-])('%j needs the feature flag %s', (command, flag) => {
-  expect(disabledFlagOf(command, new Set(allFlagsExcept(WARREN_0_8)))).toBe(flag)
-})
-
 describe('the merge after a partition (MERGE-2)', () => {
   function partitionWith(before, onLost, onWon) {
     const partition = Partition.after(add('a'), ...before)
@@ -104,15 +94,6 @@ describe('the merge after a partition (MERGE-2)', () => {
   test('a late node does not revive an overlap whose end is forgotten', () => {
     const partition = partitionWith([rotate('b')], [setTags], [end])
     settle(partition.won)
-    partition.merge()
-    expect(passwordsOf(partition.won.metadata)).toBe('b')
-  })
-
-  test('a winning side without the feature flag takes only the new password', () => {
-    const whole = currentCluster([hare, mole], allFlagsExcept(WARREN_0_8))
-    whole.do(add('a'))
-    const partition = new Partition(whole)
-    partition.lost.do(rotate('b'))
     partition.merge()
     expect(passwordsOf(partition.won.metadata)).toBe('b')
   })

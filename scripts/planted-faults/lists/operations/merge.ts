@@ -38,7 +38,7 @@ export const MERGE_FAULTS: readonly PlantedFault[] = [
     'third-side-restores-a-former-password': ['new Set([...formerPasswords, ', 'new Set([', 'MERGE-6'],
   }),
   ...faultsIn('merge', 'packages/model/src/merge/carried-revocations.ts', SIDES_TEST, {
-    'third-side-restores-a-tag': [' || recent.hasLastChangeOf(merged)) return', ' || true) return', 'MERGE-6'],
+    'third-side-restores-a-tag': ['if (recent.hasLastChangeOf(merged)) return', 'if (true) return', 'MERGE-6'],
     'third-side-restores-a-permission-of-a-deleted-user': ['userDeletion ?? ', '', 'MERGE-6'],
     'third-side-restores-a-permission-in-a-deleted-vhost': [' ?? vhostDeletion', '', 'MERGE-6'],
   }),

@@ -17,7 +17,7 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'resumes-on-stale-metadata': ['!isCurrent && !servesAlone', 'false', 'RESUME-2'],
   }),
   ...faultsIn('stalls', 'packages/model/src/history/node-life.ts', 'test/sim/stalls.test.ts', {
-    'replaces-any-transient-queue': ["!hasCapability(featureFlags, 'keepsStalledQueues')", 'true', 'ABSENCE-4'],
+    'replaces-any-transient-queue': ["followsOldRule(featureFlags, 'stalledQueuesAreReplaced')", 'true', 'ABSENCE-4'],
   }),
   ...faultsIn('stalls', 'packages/session/src/topology/queues.ts', CONSUMING, {
     'refuses-to-declare-a-stalled-queue': ['isStalledQueue(scope, name)', 'false', 'REQUEST-5'],
@@ -36,7 +36,7 @@ export const STALL_FAULTS: readonly PlantedFault[] = [
     'admits-a-second-exclusive-consumer': ['return !this.#hasLeft(holder)', 'return false', 'SUSPENDED-2'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', PUBLISHING, {
-    'enqueues-a-copy-after-a-restart': ['if (hasRestarted) this.#recall(firstUnsent)', '', 'REPLAY-2'],
+    'enqueues-a-copy-after-a-restart': ['if (hasRestarted) this.#recall()', '', 'REPLAY-2'],
     'replays-to-a-queue-that-is-down': ['return isMemberAbsent(member)', 'return false', 'REPLAY-3'],
   }),
   ...faultsIn('stalls', 'packages/broker/src/queues/remote/peers/replay-receiver.ts', OUTAGES, {

@@ -82,7 +82,7 @@ export class PairMonitor {
   tick(): void {
     const { node, metadata } = this.#host
     const { applies } = this
-    // With `auto`, the rules apply as soon as the flag is enabled or a third disc node leaves.
+    // With `auto`, the rules apply as soon as a third disc node leaves.
     if (this.#isAuto) this.#unreached.tick()
     const unreached = this.#unreached.list().map(({ id }) => id)
     // PAIR-4. If the voters meet again in the same term, no election adds the entry that makes a claim void.

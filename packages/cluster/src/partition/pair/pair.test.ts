@@ -1,4 +1,4 @@
-import { FEATURE_FLAG_NAMES, flagFor, pairArbiter, tieBreakerRecord } from '@warren/model'
+import { pairArbiter, tieBreakerRecord } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { addVhost, TestCluster } from '../../../test-support/test-cluster.ts'
 
@@ -237,14 +237,6 @@ describe('two disc nodes', () => {
     drop(a, b)
     b.start()
     expect(b.commit(addVhost('new')).ok).toBe(true)
-  })
-
-  test('both nodes continue until the feature flag is enabled', () => {
-    const featureFlags = FEATURE_FLAG_NAMES.filter((name) => name !== flagFor('safePairs'))
-    const { cluster, a, b, drop } = form({ featureFlags })
-    drop(a, b)
-    cluster.run(DECIDED_MS)
-    expect([a, b].map(isAlone)).toEqual([true, true])
   })
 })
 

@@ -4,7 +4,6 @@ import { flagThatEnds } from '../../formats/old-rules.ts'
 import type { PolicyRecord, QueueRecord } from '../../schema/record.ts'
 import type { Change } from '../../state/change.ts'
 import type { MetadataState } from '../../state/state.ts'
-import { flagFor } from '../../upgrades/capabilities.ts'
 
 /** Derives the queue's settings and replicas from its policies again. */
 type UpdateQueue = (target: Change, queue: QueueRecord) => void
@@ -14,7 +13,7 @@ export function rewriteForFlag(target: Change, flag: string, updateQueue: Update
   if (flag === flagThatEnds('keysExcludeQueueTypes')) matchPoliciesAgain(target, updateQueue)
   if (flag === flagThatEnds('targetGroupSizeIsIgnored')) applyTargetGroupSizes(target, updateQueue)
   if (flag === flagThatEnds('successorsAreUnordered')) recordPartedMirrors(target)
-  if (flag === flagFor('safeClassicDeliveryLimit')) liftClassicDeliveryLimits(target, updateQueue)
+  if (flag === flagThatEnds('classicLimitsDiscard')) liftClassicDeliveryLimits(target, updateQueue)
 }
 
 /** Applies the policies that `rabbitmq_4_policy_matching` extends to more queues. No operator policy has their keys. */
