@@ -307,7 +307,9 @@ describe('three nodes', () => {
   })
 })
 
-test('beside a node of the last release, deletions work in both directions', { timeout: 300_000 }, async (context) => {
+test('beside a node of the last release, deletions are recorded in both directions', {
+  timeout: 300_000,
+}, async (context) => {
   context.skip(!hasReleasedCommit(), 'this clone lacks the released commits: run git fetch --unshallow')
   const folder = mkdtempSync(join(tmpdir(), 'warren-changes-'))
   writeFileSync(join(folder, 'cookie'), 'TESTCOOKIE', { mode: 0o600 })
@@ -332,5 +334,8 @@ test('beside a node of the last release, deletions work in both directions', { t
     expect(await other.deleteQueue('q')).toEqual({ messageCount: 1 })
   }
   await Promise.all(connections.map((connection) => connection.close()))
-  expect(JSON.stringify(await current.ctl('list_changes'))).toContain('until the feature flag warren_0.8.0 is enabled')
+  for (const node of [released, current]) {
+    const deletions = () => node.mustCtl('-s', 'list_changes', '--action', 'delete', 'name')
+    await expect.poll(deletions, { timeout: WAIT_MS }).toBe('q\nq\n')
+  }
 })

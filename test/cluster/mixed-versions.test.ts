@@ -62,16 +62,25 @@ test('each version runs the actions that the other forwards', { timeout: TEST_MS
     })
   }
 
-  // This checkout's ctl asks both nodes. The release must refuse what it would otherwise run without the option.
-  const askReleased = (...words: string[]) => nodeNumber(nodes, 1).ctl('delete_queue', 'on-released', ...words)
-  const effects = JSON.parse(await current.mustCtl('delete_queue', 'on-released', '--dry-run', '--formatter', 'json'))
-  // The release does not report the publishes that wait on it.
-  expect(effects).toMatchObject({ totals: { lost: 2 }, unknown: [{ object: { name: nodeNumber(nodes, 1).name } }] })
-  expect((await askReleased('--dry-run')).stderr).toContain("'checked:delete_queue' not found")
-  expect((await askReleased('--confirmation', effects.confirmation)).stderr).toContain(
-    "'checked:delete_queue' not found",
-  )
-  await current.mustCtl('delete_queue', 'on-released', '--confirmation', effects.confirmation)
+  // This checkout's ctl asks both nodes. A dry run on one version is confirmed on the other.
+  for (const [asked, confirming] of [nodes, nodes.toReversed()]) {
+    for (const queue of ['on-released', 'on-current']) {
+      const name = `${queue}.${asked.name}`
+      await withChannel({ url: (queue === 'on-released' ? released : current).uri }, async (channel) => {
+        await channel.assertQueue(name)
+        channel.sendToQueue(name, Buffer.from('counted'))
+        await channel.waitForConfirms()
+        const move = ['move_messages', name, '--delete']
+        const effects = JSON.parse(await asked.mustCtl(...move, '--dry-run', '--formatter', 'json'))
+        expect(effects).toMatchObject({ totals: { lost: 1 }, unknown: [] })
+
+        channel.sendToQueue(name, Buffer.from('later'))
+        await channel.waitForConfirms()
+        await confirming.mustCtl(...move, '--wait', '--confirmation', effects.confirmation)
+        expect(String((await channel.get(name)).content)).toBe('later')
+      })
+    }
+  }
 
   await current.mustCtl('rebalance', 'all', '--repair')
 })

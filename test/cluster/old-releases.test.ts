@@ -15,7 +15,7 @@ const TOO_OLD = RELEASES[RELEASES.findIndex(({ version }) => version === PREVIOU
 const WAIT_MS = 120_000
 const TYPES = ['classic', 'quorum', 'stream']
 const BOTH_WAYS = new RegExp(
-  `runs Warren ${TOO_OLD.version} and node \\S+ runs Warren ${VERSION}.*upgrade all nodes to ${PREVIOUS_RELEASE} first.*or stop all nodes`,
+  `runs a release before ${PREVIOUS_RELEASE} and node \\S+ runs Warren ${VERSION}.*upgrade all nodes to ${PREVIOUS_RELEASE} first.*or stop all nodes`,
 )
 
 /** Each machine in three versions, which share its data directory. */

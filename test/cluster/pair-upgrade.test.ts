@@ -10,7 +10,7 @@ const { commit: COMMIT } = LAST_RELEASE
 const QUEUES = ['mirrored.1', 'mirrored.2']
 const BACKLOG = 'mirrored.backlog'
 
-test('a pair upgrades under load, nacks and loses nothing, and then has a tie-breaker', {
+test('a pair upgrades under load, nacks and loses nothing, and keeps its tie-breaker', {
   timeout: 900_000,
 }, async (context) => {
   context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the released commit ${COMMIT}: run git fetch --unshallow`)

@@ -105,6 +105,5 @@ test('nacks cross between this version and the previous release, with their caus
 
   const { exitCode, stderr } = await current.ctl('find_message', '--message-id', 'any')
   expect(exitCode).toBe(0)
-  expect(stderr).toContain(`skipped queue 'on-released': node ${released.name} runs an older version`)
-  expect(stderr).not.toContain('on-current')
+  expect(stderr).not.toContain('skipped')
 })

@@ -72,7 +72,7 @@ test('every release in the changelog is in the list from which the upgrade tests
   // The commit of a release cannot contain its own hash.
   const listed = (page.match(/(?<=^## )\d+\.\d+\.\d+$/gm) ?? []).filter((version) => version !== current.split('-')[0])
   const released = RELEASES.map(({ version }) => version)
-  expect(listed.reverse()).toEqual(released.slice(released.indexOf('0.7.0')))
+  expect(listed.reverse()).toEqual(released.slice(released.indexOf(PREVIOUS_RELEASE)))
 })
 
 test('the previous release is the last one before this version, without its patch number', () => {
@@ -81,7 +81,7 @@ test('the previous release is the last one before this version, without its patc
   expect(PREVIOUS_RELEASE, 'see "Releasing" in contributing.md').toBe(`${minorOf(previous.version)}.0`)
 })
 
-test('a rolling upgrade from the previous release nacks and loses nothing, and ends encrypted', {
+test('a rolling upgrade from the previous release nacks and loses nothing, and stays encrypted', {
   timeout: TEST_MS,
 }, async (context) => {
   context.skip(!hasReleasedCommit(COMMIT), `this clone lacks the released commit ${COMMIT}: run git fetch --unshallow`)
@@ -103,7 +103,7 @@ test('a rolling upgrade from the previous release nacks and loses nothing, and e
     (await captureDuring(cluster.namespaces, () => deadLetter(name, node(1), node(2)))).includes(name)
   const remoteCtl = ({ options }: LocalNode, version: typeof programs | undefined): LocalNode =>
     new LocalNode({ ...options, programs: version, launcher: cluster.namespaces.launcher(3) })
-  expect(await isReadable('before.upgrade')).toBe(true)
+  expect(await isReadable('before.upgrade')).toBe(false)
 
   const checkMqttState = await storeMqttState(node)
   const load = new Load()
@@ -125,14 +125,13 @@ test('a rolling upgrade from the previous release nacks and loses nothing, and e
       await deadLetter(`backward.${number}`, node(number + 1), node(number))
       if (number > 1) return
       await useStomp(node(1), node(2))
-      expect((await remoteCtl(node(2), undefined).ctl('status')).stderr).toContain('--allow-unencrypted')
-      await remoteCtl(node(2), undefined).mustCtl('--allow-unencrypted', 'status')
+      await remoteCtl(node(2), undefined).mustCtl('status')
+      expect(await isReadable('during.upgrade')).toBe(false)
     })
   await load.during(node(1), async () => {
     await remoteCtl(node(1), programs).mustCtl('enable_feature_flag', 'all')
     await load.progress()
     expect(await isReadable('after.upgrade')).toBe(false)
-    expect((await remoteCtl(node(1), programs).ctl('status')).stderr).toContain('the node requires TLS')
   })
 
   await checkMqttState()
