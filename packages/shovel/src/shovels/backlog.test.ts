@@ -143,17 +143,14 @@ describe('the queue of an exchange', () => {
     expect(node.replica.metadata.parameter(place)).toBeUndefined()
   })
 
-  test.each([['with src-queue-temporary', {}, { 'src-queue-temporary': true }]])(
-    'is exclusive %s',
-    async (_, options, changes) => {
-      const node = startNode({}, options)
+  test('is exclusive with src-queue-temporary', async () => {
+    const node = startNode({})
 
-      await node.define(changes)
+    await node.define({ 'src-queue-temporary': true })
 
-      expect(node.consumed()).toEqual(['amq.gen-1'])
-      expect(node.shovels.list()[0].backlogProblem).toBeUndefined()
-    },
-  )
+    expect(node.consumed()).toEqual(['amq.gen-1'])
+    expect(node.shovels.list()[0].backlogProblem).toBeUndefined()
+  })
 })
 
 describe('a refusal (SHOVEL-20)', () => {
