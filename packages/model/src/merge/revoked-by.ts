@@ -1,10 +1,19 @@
-/** What a change revokes, for its record (MERGE-6). `state` is the state before the change. */
+/**
+ * Finds the access that a command takes away from a user: the password hashes that it replaces, and whether it changes
+ * the tags. The command itself shows only the new values.
+ *
+ * The metadata remembers each recent change of a definition (`RecentDefinitions`), so that the two sides of a partition
+ * can be merged. The result of these functions is stored with that change. A merge uses it so that the other side, which
+ * may still have the old password or tag, does not restore it (MERGE-6 in carried-revocations.ts).
+ *
+ * Both functions must be called before the command is applied, because they compare it with the user in `state`.
+ */
 import type { Command, MergeDefinition } from '../schema/command.ts'
 import { definitionKey, keyOf } from '../state/partition-rules.ts'
 import type { Revoked } from '../state/recent-definitions.ts'
 import type { MetadataState } from '../state/state.ts'
 
-/** For a change of this side, whose identifier is `id`. */
+/** For a command that was proposed on this side. `id` identifies the change. */
 export function revokedBy(state: MetadataState, command: Command, id: string): Revoked {
   switch (command.kind) {
     case 'deleteUser':
@@ -26,6 +35,7 @@ export function revokedBy(state: MetadataState, command: Command, id: string): R
   }
 }
 
+/** For a change that is merged from a losing side. It adds what that side had revoked, unless this side has recorded it. */
 export function revokedByMerge(state: MetadataState, merged: MergeDefinition): Revoked {
   const { command, formerPasswords = [], deletionId, isRecreated, passwordChangeId } = merged
   const hashes = new Set([...formerPasswords, ...replacedPasswords(state, command)])

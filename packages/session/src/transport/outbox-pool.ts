@@ -1,9 +1,26 @@
 /**
- * The memory of a node's unsent output, all of which is charged to the use `output` (decision 0049).
+ * The memory for the output that a node's connections have not sent yet. Each connection has an `Outbox`, and all of them
+ * share this pool. The memory is charged to the node's share `output` (decision 0049).
  *
- * Small output is copied into buffers that all connections share. A connection holds one only while it has output, so
- * idle connections use none. There are three sizes, because most turns send a few hundred bytes and a busy consumer
- * much more. A large body is sent from where it is stored, and is charged once however many connections wait for it.
+ * Small output is copied into pooled buffers. A connection holds one only while it has output, so idle connections use
+ * none. There are three sizes, because most turns send a few hundred bytes and a busy consumer much more. A large body is
+ * sent from where it is stored, and is charged once however many connections wait for it.
+ *
+ * Clients that do not read their sockets can use up the share. So a *reserve* of the same size follows it, which is meant
+ * for the clients that do read. `pressure` says how much is used, and decides who gets a large delivery:
+ *
+ *   pressure   in use            a large delivery goes to
+ *   none       under the share   every connection
+ *   full       also the reserve  known readers, the `probed` outbox, and consumers without work (`hasIdleReserve`)
+ *   overdrawn  both entirely     one known reader at a time (`exceeding`), and only while some client is stalled
+ *
+ * An outbox is *proven* once its client has read `PROVEN_BYTES` (outbox.ts) without stalling. A *known reader* is proven,
+ * or has acknowledged its earlier large deliveries. Other outboxes are `probed` one at a time: they may use the reserve,
+ * so that they can become proven (GUARD-5). An outbox that is refused joins `waiters` until memory is released.
+ *
+ * The pool only accounts, and has no timer. `Outbox` applies the table above. `MemoryGuard` watches all connections, and
+ * writes its findings to the fields `probed`, `hasStalledClient` and `connectionCount`. It also reads and resets
+ * `isMemoryNeeded`, which allows it to close the stalled connections (GUARD-3).
  */
 
 import type { Account, Lease, Share } from '@warren/resources'
@@ -48,7 +65,7 @@ export class OutboxPool {
   readonly buffers: BufferPool
   readonly account: Account
   readonly waiters = new Set<OutputWaiter>()
-  /** The one unproven outbox that may use the reserve. `MemoryGuard` chooses it. */
+  /** The one outbox that may use the reserve although its client has not shown that it reads. `MemoryGuard` chooses it. */
   probed: OutputWaiter | undefined = undefined
   /** The outbox that has last been allowed a large delivery beyond the reserve. */
   exceeding: OutputWaiter | undefined = undefined
@@ -56,7 +73,7 @@ export class OutboxPool {
   hasStalledClient = false
   /** The reserve is gone, and a client that reads got smaller writes, or a further body is held. `MemoryGuard` resets it. */
   isMemoryNeeded = false
-  /** `MemoryGuard` sets it. */
+  /** The number of the node's client connections. `MemoryGuard` sets it. */
   connectionCount = 0
   readonly #share: Share<Account>
   readonly #small: Buffer[] = []

@@ -1,21 +1,32 @@
 /**
- * Carries the publishes without confirms from this node to one peer across a broken lane or its restart. A lane breaks only
- * seconds after a node has stalled, and loses what was sent meanwhile. So the sender keeps a copy of each such publish
- * until the receiver reports it, and sends the remaining copies again in the next session.
+ * Sends this node's publishes without confirms to the unreplicated queues of one peer, so that neither a broken lane nor
+ * the peer's restart loses them. A lane breaks only seconds after a node has stalled, and loses what was sent meanwhile.
+ * So `ReplaySender` numbers each publish, and keeps a copy until the peer's `ReplayReceiver` reports that number. When
+ * the lane opens again, which begins a new session, the sender sends the remaining copies again.
  *
- * Flow, in each session: numbering -> numberedPublish* -> received*.
+ * The records of a session: `numbering` announces the first number, each `numberedPublish` has the next one, and the peer
+ * reports its progress with `received`.
  *
- * REPLAY-1 The copies are the first publishes of a session, so none is overtaken.
- * REPLAY-2 The receiver skips the numbers that it has had. After a restart it takes them from its log (`ReplayReceiver`).
- * REPLAY-3 A node that is starting, or was declared unreachable, parks these publishes until its queues are up.
- * REPLAY-4 If the publish has a tracker (see `deferPart`), the copy stays until it is answered. The receiver
- * confirms a repetition once its queues are safe, unless it has restarted, or has refused that publish or a later one.
- * REPLAY-10 Unless the peer is reporting, a deleted queue is removed from the targets of the copies. Its part counts as
- * stored if it was deleted on request. It fails if the queue was lost with its node. It also fails, once the session has
- * ended, under EXPIRY-3, and if the queue was down: the other side of a partition may keep that queue. A snapshot does not
- * say why a queue is gone, so those copies keep their target.
+ * REPLAY-1 The copies are the first publishes of a session, so no later publish overtakes them.
+ * REPLAY-2 The receiver skips the numbers that it has already handled. After a restart it reads them from its log.
+ * REPLAY-3 A receiver that is starting, or was declared unreachable, holds these publishes until its queues are running.
+ * REPLAY-4 A publish has a tracker if its client may ask for the outcome later (`deferPart`). Its copy then stays until
+ * the peer has also confirmed or refused it. The receiver confirms a repeated publish once its queues are safe, unless the
+ * receiver has restarted, or has refused that publish or a later one.
+ * REPLAY-10 No copy keeps waiting for a deleted queue. A peer that works releases such copies with its next report. If the
+ * peer has stopped reporting, the sender removes the queue from the copies' targets. The outcome depends on the cause:
  *
- * The lane's limits and `HELD_BYTES_MAX` bound the copies. They wait as in WAITING-3.
+ *   cause of the deletion                         outcome of the publish for that queue
+ *   a client or an operator                       stored, because it may have been consumed
+ *   the queue was lost with its node              failed
+ *   the queue was down, or has a lossless expiry  failed, once the session has ended: the other side of a partition
+ *                                                 may keep a queue that is down, and EXPIRY-3 covers the expiry
+ *   unknown, because a snapshot has removed it    none yet: the copy keeps the target
+ *
+ * The queue of a node's clean MQTT sessions never fails a publish by its deletion, because its subscribers are gone too.
+ *
+ * The lane's limits and `HELD_BYTES_MAX` bound the memory of the copies. Without a session, they wait as long as other
+ * publishes for an unavailable queue (WAITING-3), and an orderly stop of this node saves them in `WaitingPublishes`.
  */
 import type { MetadataAccess } from '@warren/cluster'
 import { writeU32, writeU64 } from '@warren/codec'
