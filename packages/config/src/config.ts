@@ -48,7 +48,7 @@ import type { IgnoredSettings } from './service/formats/ignored-settings.ts'
 import type { SettingValues } from './setting-source.ts'
 import { type HTTP_ANSWER_SETTINGS, type HttpAnswers, httpAnswersOf } from './settings/http-answer-settings.ts'
 import { type LINK_TLS_SETTINGS, linkTlsOf } from './settings/link-settings.ts'
-import { metricsHostOf } from './settings/metrics-host.ts'
+import { metricsHostOf, metricsListenersOf } from './settings/metrics-host.ts'
 import { checkPasswordRules } from './settings/password-settings.ts'
 import { type RESOURCE_SETTINGS, type ResourceLimits, resourceLimitsOf } from './settings/resource-settings.ts'
 import { type TRACING_SETTINGS, type TracingConfig, tracingOf } from './settings/tracing-settings.ts'
@@ -329,6 +329,7 @@ function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDe
     hasPluginListener,
     fromVariables: { clients: tlsPort, http: httpsPort },
   })
+  const hasHttp = values.httpPort !== 'none' || tlsPorts.https !== undefined || (values.httpListeners?.size ?? 0) > 0
   return {
     ...tlsPorts,
     plugins,
@@ -339,8 +340,9 @@ function portsOf(values: SettingValues, dependencies: Dependencies, given: TlsDe
     protocols: protocolsOf(values),
     certificateClientId: certificateClientIdOf(values),
     metricsHost: metricsHostOf(values, dependencies, notices),
+    metricsListeners: metricsListenersOf(values, dependencies),
     encryptsInterNode: encryptsInterNode(values, notices),
-    ...restrictedUsersOf(values.loopbackUsers, values.httpPort !== 'none' || tlsPorts.https !== undefined, notices),
+    ...restrictedUsersOf(values.loopbackUsers, hasHttp, notices),
     notices,
   }
 }

@@ -64,7 +64,7 @@ export function describeConfig(config: Config): { readonly [key: string]: Json }
     described[setting] = listeners.map(({ address }) => showAddress(address))
   if (config.clusterName !== undefined) described['cluster_name'] = config.clusterName
   Object.assign(described, describeFormation(config), describeInterNodeTls(config), ...describePorts(config))
-  Object.assign(described, describeFailureDomains(config), describeLogOutputs(config))
+  Object.assign(described, describeFailureDomains(config), describeLogOutputs(config), describeHttpListeners(config))
   for (const [key, isPermitted] of Object.entries(describeDeprecatedFeatures(config)))
     if (!isPermitted) described[key] = false
   return Object.fromEntries(Object.entries(described).sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -76,6 +76,15 @@ function describeFailover(config: Config): Record<string, Json> {
     net_ticktime: config.netTicktimeSeconds,
     unreachable_node_timeout: config.unreachableNodeTimeoutSeconds,
   }
+}
+
+function describeHttpListeners({ httpListeners, metricsListeners, https, metricsTls }: Config): Record<string, Json> {
+  const described: Record<string, Json> = {}
+  for (const [name, one] of httpListeners ?? []) described[`management.listeners.tcp.${name}`] = showAddress(one)
+  for (const [name, one] of metricsListeners ?? []) described[`prometheus.listeners.tcp.${name}`] = showAddress(one)
+  for (const one of [...(https?.addresses ?? []), ...(metricsTls?.addresses ?? [])])
+    if (one.setting.includes('.listeners.')) described[one.setting] = showAddress(one)
+  return described
 }
 
 function describeLogOutputs(config: Config): Record<string, Json> {

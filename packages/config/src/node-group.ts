@@ -36,7 +36,13 @@ export function nodeGroupProblems(config: Config, { platform = 'linux', memoryBy
   if (ports.includes(0)) problems.push('the nodes share their client ports, so none of these can be 0')
 
   const lastPort = clusterPort === 0 ? 0 : clusterPort + count - 1
-  const others = [...ports, config.httpPort, config.metricsPort, config.https?.port, config.metricsTls?.port]
+  const httpAddresses = [
+    ...(config.httpListeners?.values() ?? []),
+    ...(config.metricsListeners?.values() ?? []),
+    ...(config.https?.addresses ?? []),
+    ...(config.metricsTls?.addresses ?? []),
+  ]
+  const others = [...ports, config.httpPort, config.metricsPort, ...httpAddresses.map(({ port }) => port)]
   const overlaps = others.some((port) => typeof port === 'number' && port > clusterPort && port <= lastPort)
   if (overlaps || lastPort > PORT_MAX) {
     const reason = overlaps ? 'include the port of another listener' : `exceed ${PORT_MAX}`
@@ -64,8 +70,10 @@ export function additionalNodeConfig(first: Config, number: number): Config {
     amqpSocketPaths: [],
     formation: undefined,
     httpPort: 'none',
+    httpListeners: undefined,
     https: undefined,
     metricsPort: 'none',
+    metricsListeners: undefined,
     metricsTls: undefined,
     singleSignOn: undefined,
     pluginsFile: undefined,

@@ -1,8 +1,9 @@
 /** Collects the values of all settings from files, environment and flags, with the problems found on the way. */
 
-import { nearestWord, type Result } from '@warren/kernel'
+import type { Result } from '@warren/kernel'
 import type { ConfigEntry } from './file/config-files.ts'
 import { isKnownKey, knownKeysLike } from './rabbitmq/known-keys.ts'
+import { similarKey } from './rabbitmq/similar-key.ts'
 import { isTaken } from './rabbitmq/taken-keys.ts'
 import type { SettingsTable } from './schema.ts'
 import { type Family, type Findings, type Setting, unitSuffix, type ValuesOf } from './values/setting.ts'
@@ -185,7 +186,7 @@ export class SettingReader {
 
   #suggest(key: string): string {
     const isWorthIt = this.#findings.problems.length < SUGGESTIONS_MAX && key.length < SHOWN_LENGTH_MAX
-    const nearest = isWorthIt ? nearestWord(key, [...this.#byKey.keys(), ...knownKeysLike(key)]) : undefined
+    const nearest = isWorthIt ? similarKey(key, [...this.#byKey.keys(), ...knownKeysLike(key)]) : undefined
     return `${nearest === undefined ? '' : ` Did you mean ${nearest}?`} CONFIG.md lists all keys.`
   }
 }

@@ -51,7 +51,7 @@ const PREFIXES: ReadonlyMap<string, string> = new Map([
 
 /** Applied to a key each time it gains a name; the first pattern that matches wins. */
 const RENAMES: readonly (readonly [RegExp, string])[] = [
-  [/^((?:mqtt|stomp|stream)\.|)(tcp|ssl)_listeners$/, '$1listeners.$2'],
+  [/^((?:mqtt|stomp|stream|management|prometheus)\.|)(tcp|ssl)_listeners$/, '$1listeners.$2'],
   [/^(\w+\.|)num_(tcp|ssl)_acceptors$/, '$1num_acceptors.$2'],
   [/^stomp\.default_user\.login$/, 'stomp.default_user'],
   [/^stomp\.default_user\.passcode$/, 'stomp.default_pass'],
@@ -108,7 +108,7 @@ const RENAMES: readonly (readonly [RegExp, string])[] = [
 ]
 
 const CONVERTERS: readonly (readonly [RegExp, Converter])[] = [
-  [/^(?:(?:mqtt|stomp|stream)\.)?listeners\.(?:tcp|ssl)$/, listeners],
+  [/^(?:(?:mqtt|stomp|stream|management|prometheus)\.)?listeners\.(?:tcp|ssl)$/, listeners],
   [/^web_\w+\.(?:tcp|ssl)$/, (key, value) => whenEmpty(value, [`${key}.listener`, 'none'])],
   [/^stomp\.default_user$/, (key, value) => whenEmpty(value, [key, 'none'])],
   [/^(?:http_dispatch\.)?auth_backends$/, (key, value) => each(key, value, backend)],

@@ -1,5 +1,5 @@
 /**
- * The limits that RabbitMQ 4.3.6 and 4.4.1 made configurable, and that are fixed in Warren. A value in `rabbitmq.conf` below
+ * The limits that RabbitMQ 4.3.6 to 4.4.2 made configurable, and that are fixed in Warren. A value in `rabbitmq.conf` below
  * RabbitMQ's default is a restriction that the operator relies on, so the node refuses to start. A higher value only
  * causes a warning, because it restricts clients no more than a file without the key does.
  */
@@ -54,5 +54,18 @@ export const FIXED_LIMITS: readonly FixedLimit[] = [
     512,
     'the user properties in an MQTT packet',
     'A packet may have 1,000 user properties',
+  ),
+  limit('stomp.max_prefetch_count', 4000, 'the prefetch count of STOMP clients', 'A prefetch count may be 65,535'),
+  limit(
+    'auth_http.pool_size',
+    64,
+    'the concurrent requests to the HTTP authentication service',
+    'A node sends up to 64 concurrent requests to each service',
+  ),
+  limit(
+    'auth_http.max_get_query_size',
+    8192,
+    'the query strings for the HTTP authentication service',
+    'The size of a query string is not checked',
   ),
 ]

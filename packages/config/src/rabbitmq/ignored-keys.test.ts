@@ -11,6 +11,7 @@ import { knownKeys } from './known-keys.ts'
 const WITHOUT_DIFFERENCE: Record<string, readonly RegExp[]> = {
   'tunes the Erlang VM or its processes': [
     /^(?:background_gc_|sysmon_handler\.|erlang\.|socket_writer\.|credentials_obfuscation\.|channel_interceptor\.)/,
+    /^sole_connection\./,
     /^(?:hipe_compile|default_worker_pool_size|memory_monitor_interval|cluster_keepalive_interval|collect_statistics)$/,
     /^log\.(?:error_logger_format_depth|summarize_process_state)$/,
     /(?:delegate_count|db_cache_multiplier|cache_module|use_file_handle_cache|vhost_restart_strategy)$/,

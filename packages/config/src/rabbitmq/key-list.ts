@@ -1,6 +1,6 @@
 /**
- * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.4 and its bundled plugins, from the mappings in their schema files
- * and, for 4.3.6 and 4.4.1, from the release notes. `$` stands for a name of the operator's choice.
+ * Every key of `rabbitmq.conf` in RabbitMQ 3.7 to 4.4.2 and its bundled plugins, from the mappings in their schema
+ * files. `$` stands for a name of the operator's choice.
  */
 
 /** The options of each group in TLS_GROUPS. Not every version has all of them in every group. */
@@ -50,7 +50,7 @@ amqp_client: ssl_options
 auth_backends: $ $.authn $.authz
 auth_cache: cache_module cache_refusals cache_ttl cached_backend cached_backend.authn cached_backend.authz
 auth_http: authorization_failure_disclosure connection_timeout http_method request_timeout resource_path ssl_options
-auth_http: topic_path user_path vhost_path
+auth_http: max_get_query_size pool_size topic_path user_path vhost_path
 auth_ldap: connection_pool_size dn_lookup_attribute dn_lookup_base dn_lookup_bind dn_lookup_bind.password
 auth_ldap: dn_lookup_bind.user_dn group_lookup_base idle_timeout log other_bind other_bind.password other_bind.user_dn
 auth_ldap: port queries.resource_access queries.tags queries.topic_access queries.vhost_access servers servers.$
@@ -161,7 +161,7 @@ management: oauth_resource_servers.$.oauth_metadata_url oauth_resource_servers.$
 management: oauth_resource_servers.$.oauth_response_type oauth_resource_servers.$.oauth_scopes
 management: oauth_resource_servers.$.oauth_token_endpoint_params.$ oauth_response_type oauth_scopes
 management: oauth_token_endpoint_params.$ path_prefix rates_mode require_auth_for_api_reference
-management: polling_consumer.max_messages polling_consumer.max_payload_bytes
+management: listeners.ssl.$ listeners.tcp.$ polling_consumer.max_messages polling_consumer.max_payload_bytes
 management: restrictions.operator_policy_changes.disabled restrictions.quorum_queue_replica_operations.disabled
 management: sample_retention_policies.$.$ tcp.compress tcp.idle_timeout tcp.inactivity_timeout tcp.ip
 management: tcp.max_connections tcp.max_keepalive tcp.port tcp.request_timeout tcp.shutdown_timeout uaa_client_id
@@ -183,7 +183,7 @@ policies: max_definition_size max_name_length
 product: name version
 prometheus: authentication.enabled filter_aggregated_queue_metrics_pattern path return_per_object_metrics tcp.compress
 prometheus: tcp.idle_timeout tcp.inactivity_timeout tcp.ip tcp.listener tcp.max_connections tcp.max_keepalive tcp.port
-prometheus: tcp.request_timeout tcp.shutdown_timeout
+prometheus: listeners.ssl.$ listeners.tcp.$ tcp.request_timeout tcp.shutdown_timeout
 queue_types: classic.enabled quorum.enabled stream.enabled
 quorum_queue: commands_soft_limit compress_mem_tables compute_checksums
 quorum_queue: continuous_membership_reconciliation.auto_remove continuous_membership_reconciliation.enabled
@@ -199,10 +199,11 @@ raft: snapshot_chunk_size wal_hibernate_after wal_max_batch_size wal_max_entries
 runtime_parameters: global.max_name_length global.max_value_size limits.$
 shovel: delete_after_duration_floor local.max_credit operating_mode topology.predeclared
 socket_writer: gc_threshold
+sole_connection: default_timeout leader_wait_retry_timeout tick_interval
 stomp: default_nack_requeue default_pass default_topic_exchange default_user default_vhost hide_server_info
 stomp: implicit_connect listeners.ssl listeners.ssl.$ listeners.tcp listeners.tcp.$ login_timeout max_connections
 stomp: max_frame_size max_frame_size_unauthenticated num_acceptors.ssl num_acceptors.tcp proxy_protocol ssl_cert_login
-stomp: tcp_listen_options
+stomp: max_prefetch_count tcp_listen_options
 stream: advertised_host advertised_port advertised_tls_host advertised_tls_port credits_required_for_unblocking
 stream: data_dir frame_max heartbeat initial_credits initial_frame_max listeners.ssl listeners.ssl.$ listeners.tcp
 stream: listeners.tcp.$ max_connections max_super_stream_partitions max_uncompressed_sub_entry_batch_size

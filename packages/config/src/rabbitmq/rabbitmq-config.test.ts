@@ -194,7 +194,7 @@ describe('TLS for clients', () => {
     const { amqpListeners, tlsListeners, clientTls, https } = config({ environment })
     expect([amqpListeners, tlsListeners]).toEqual([[], [{ host: undefined, port: 5600 }]])
     expect(clientTls).toMatchObject({ certFile: '/a', keyFile: '/b', asksCertificate: false })
-    expect(https).toMatchObject({ port: 15671, tls: { certFile: '/a', keyFile: '/b', asksCertificate: false } })
+    expect(https).toMatchObject({ addresses: [{ port: 15671 }], tls: { certFile: '/a', keyFile: '/b', asksCertificate: false } })
     const asking = config({ environment: { ...environment, RABBITMQ_SSL_CACERTFILE: '/c' } })
     expect(asking.clientTls).toMatchObject({ caCertFile: '/c', asksCertificate: true, needsCertificate: true })
   })
@@ -203,7 +203,7 @@ describe('TLS for clients', () => {
     const environment = { RABBITMQ_MANAGEMENT_SSL_CERTFILE: '/a', RABBITMQ_MANAGEMENT_SSL_KEYFILE: '/b' }
     const { amqpListeners, clientTls, https, warnings: told } = config({ environment })
     expect([amqpListeners, clientTls, told]).toEqual([[{ host: undefined, port: 5672 }], undefined, []])
-    expect(https).toMatchObject({ port: 15671, tls: { certFile: '/a', keyFile: '/b' } })
+    expect(https).toMatchObject({ addresses: [{ port: 15671 }], tls: { certFile: '/a', keyFile: '/b' } })
   })
 
   test('advanced.config has revocation lists and certificates by host', () => {
@@ -226,7 +226,7 @@ describe('TLS for clients', () => {
   test('the older form of the management port has no password go through a plain one', () => {
     const options = 'management.listener.ssl_opts.certfile = /a\nmanagement.listener.ssl_opts.keyfile = /b'
     const { https } = config(`management.listener.port = 15671\nmanagement.listener.ssl = true\n${options}`)
-    expect(https).toMatchObject({ port: 15671, tls: { certFile: '/a', keyFile: '/b' } })
+    expect(https).toMatchObject({ addresses: [{ port: 15671 }], tls: { certFile: '/a', keyFile: '/b' } })
   })
 })
 

@@ -1,7 +1,7 @@
 /** The listeners of the HTTP API and the Prometheus endpoint, and the definitions to import. */
 
-import { type Address, HOST, LISTENER_OR_NONE } from '../values/address.ts'
-import { optional, single, type ValuesOf } from '../values/setting.ts'
+import { type Address, HOST, LISTENER, LISTENER_OR_NONE } from '../values/address.ts'
+import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, oneOf, PORT, type SettingType, text, wholeNumber } from '../values/setting-type.ts'
 import { URL_PATH } from './http-answer-settings.ts'
 
@@ -32,6 +32,12 @@ export const MANAGEMENT_SETTINGS = {
     text: 'Address to listen on for the HTTP API.',
     flag: '--http-host <address>',
     environment: ['WARREN_HTTP_HOST'],
+  }),
+  httpListeners: family({
+    key: 'management.listeners.tcp',
+    memberName: 'name',
+    type: LISTENER,
+    text: 'Additional listeners of the HTTP API and the console, each a port or an address and a port: `management.listeners.tcp.internal = 10.0.0.5:15673`. They have the options of `management.tcp`, except for its address.',
   }),
   httpBodyBytesMax: single({
     key: 'management.http.max_body_size',
@@ -74,6 +80,12 @@ export const MANAGEMENT_SETTINGS = {
     type: LISTENER_OR_NONE,
     defaultText: 'not set',
     text: 'Another way to write `prometheus.tcp.ip` and `prometheus.tcp.port`, which take precedence. `none` always disables the listener.',
+  }),
+  metricsListeners: family({
+    key: 'prometheus.listeners.tcp',
+    memberName: 'name',
+    type: LISTENER,
+    text: 'Additional listeners of the Prometheus endpoint, each a port or an address and a port. They have the options of `prometheus.tcp`. A port alone listens on the default address of `prometheus.tcp.ip`.',
   }),
   metricsPath: single({
     key: 'prometheus.path',

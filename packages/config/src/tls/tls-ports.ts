@@ -6,8 +6,9 @@ import { family, optional, single, type ValuesOf } from '../values/setting.ts'
 import { BOOLEAN, PORT } from '../values/setting-type.ts'
 import { hasIdentity, type TlsConfig, type TlsDependencies, tlsOf, tlsSettings } from './tls-options.ts'
 
-/** RabbitMQ's default port. */
+/** RabbitMQ's default ports. */
 const HTTPS_PORT = 15_671
+const METRICS_TLS_PORT = 15_691
 
 /** With the settings of the plain ports, whose hosts the TLS ports share. */
 type TlsPortValues = ValuesOf<typeof TLS_PORT_SETTINGS> & {
@@ -42,6 +43,12 @@ export const TLS_PORT_SETTINGS = {
     defaultText: 'every interface',
     text: 'The address of the HTTPS listener.',
   }),
+  httpsListeners: family({
+    key: 'management.listeners.ssl',
+    memberName: 'name',
+    type: LISTENER,
+    text: 'Additional HTTPS listeners of the HTTP API, each a port or an address and a port, with the options of `management.ssl`. Like `management.ssl.port`, they close the default plain port. With `management.ssl.certfile`, that key then defaults to 15671.',
+  }),
   isHttpsOnly: single({
     key: 'management.listener.ssl',
     type: BOOLEAN,
@@ -61,6 +68,12 @@ export const TLS_PORT_SETTINGS = {
     defaultText: 'every interface',
     text: 'The address of the HTTPS listener.',
   }),
+  metricsTlsListeners: family({
+    key: 'prometheus.listeners.ssl',
+    memberName: 'name',
+    type: LISTENER,
+    text: 'Additional HTTPS listeners of the Prometheus endpoint, each a port or an address and a port, with the options of `prometheus.ssl`. Like `prometheus.ssl.port`, they close the default plain port. With `prometheus.ssl.certfile`, that key then defaults to 15691.',
+  }),
   ...tlsSettings('metricsTls'),
 }
 
@@ -68,17 +81,27 @@ export interface TlsPorts {
   /** Undefined if there is no listener that uses `ssl_options`. */
   readonly clientTls: TlsConfig | undefined
   readonly tlsListeners: readonly Address[]
-  readonly https: TlsPort | undefined
-  readonly metricsTls: TlsPort | undefined
+  readonly https: HttpsListeners | undefined
+  readonly metricsTls: HttpsListeners | undefined
 }
 
-export type TlsPort = Address & { readonly tls: TlsConfig }
+/** The TLS listeners of the HTTP API or of the Prometheus endpoint, which share their options. */
+export interface HttpsListeners {
+  readonly tls: TlsConfig
+  /** At least one. `setting` is the key that chooses the port. */
+  readonly addresses: readonly (Address & { readonly setting: string })[]
+}
 
-type HttpGroup = 'https' | 'metricsTls'
+const HTTP_GROUPS = {
+  https: { prefix: 'management', defaultPort: HTTPS_PORT },
+  metricsTls: { prefix: 'prometheus', defaultPort: METRICS_TLS_PORT },
+} as const
+type HttpGroup = keyof typeof HTTP_GROUPS
 
 interface OptionalAddress {
   readonly host?: string | undefined
   readonly port?: number | undefined
+  readonly setting?: string
 }
 
 interface TlsPortDependencies extends TlsDependencies {
@@ -96,22 +119,15 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
   const hasClientListener = tlsListeners.length > 0 || dependencies.hasPluginListener
   const clientTls = hasClientListener ? tlsOf('clientTls', values, dependencies) : undefined
   const inherits = (group: HttpGroup): boolean => !hasIdentity(group, values) && hasIdentity('clientTls', values)
-  const port = (group: HttpGroup, address: OptionalAddress, asked?: string): TlsPort | undefined => {
-    if (address.port === undefined) return undefined
+  const listenersOf = (group: HttpGroup, main: OptionalAddress): HttpsListeners | undefined => {
+    const addresses = httpsAddressesOf(group, main, values)
+    const asked = addresses[0]?.setting
+    if (asked === undefined) return undefined
     const tls = tlsOf(group, values, dependencies, { owner: inherits(group) ? 'clientTls' : group, asked })
-    return tls && Object.freeze({ host: address.host, port: address.port, tls })
+    return tls && Object.freeze({ tls, addresses })
   }
-  const https =
-    values.httpsPort !== undefined
-      ? port('https', { host: values.httpsHost, port: values.httpsPort })
-      : values.isHttpsOnly
-        ? port(
-            'https',
-            { host: values.httpHost, port: plainPort(values.httpPort) ?? HTTPS_PORT },
-            'management.listener.ssl',
-          )
-        : port('https', { host: values.httpHost, port: dependencies.fromVariables.http })
-  const metricsTls = port('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort })
+  const https = listenersOf('https', mainHttpsAddress(values, dependencies.fromVariables.http))
+  const metricsTls = listenersOf('metricsTls', { host: values.metricsTlsHost, port: values.metricsTlsPort })
   const isInherited = (https !== undefined && inherits('https')) || (metricsTls !== undefined && inherits('metricsTls'))
   if (
     values.tlsListeners === undefined &&
@@ -129,6 +145,26 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
     https,
     metricsTls,
   }
+}
+
+function mainHttpsAddress(values: TlsPortValues, fromVariables: number | undefined): OptionalAddress {
+  const { httpsHost, httpsPort, httpHost, httpPort, isHttpsOnly } = values
+  if (httpsPort !== undefined) return { host: httpsHost, port: httpsPort }
+  if (isHttpsOnly) return { host: httpHost, port: plainPort(httpPort) ?? HTTPS_PORT, setting: 'management.listener.ssl' }
+  return fromVariables === undefined ? { host: httpsHost } : { host: httpHost, port: fromVariables }
+}
+
+/** As in RabbitMQ, a group with additional listeners and a certificate of its own also has its default port. */
+function httpsAddressesOf(group: HttpGroup, main: OptionalAddress, values: TlsPortValues): HttpsListeners['addresses'] {
+  const { prefix, defaultPort } = HTTP_GROUPS[group]
+  const additional = [...(values[`${group}Listeners`] ?? [])].map(([name, address]) => ({
+    ...address,
+    setting: `${prefix}.listeners.ssl.${name}`,
+  }))
+  const hasDefault =
+    additional.length > 0 && hasIdentity(group, values) && additional.every(({ port }) => port !== defaultPort)
+  const { host, port = hasDefault ? defaultPort : undefined, setting = `${prefix}.ssl.port` } = main
+  return port === undefined ? additional : [{ host, port, setting }, ...additional]
 }
 
 function plainPort(port: TlsPortValues['httpPort']): number | undefined {

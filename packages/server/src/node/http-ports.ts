@@ -1,6 +1,6 @@
 /** Opens the HTTP listeners. They outlive the application, and respond with 503 while it is stopped. */
 
-import { type Config, httpConnectionsOf, type TlsPort } from '@warren/config'
+import { type Address, type Config, type HttpsListeners, httpConnectionsOf } from '@warren/config'
 import { errorMessage, type Log, type Scheduler } from '@warren/kernel'
 import {
   HttpServer,
@@ -116,23 +116,23 @@ export async function openHttpPorts(
       }),
   }
   const specs: PortSpec[] = [
-    {
+    ...withAdditional('management', config.httpListeners, {
       ...api,
       flag: '--http-port',
       preset: MANAGEMENT_PORT,
       host: config.httpHost,
       asked: config.isHttpsOnly ? 'none' : plainPort(config.httpPort, https),
-    },
-    ...secured(api, https, 'management.ssl.port', log),
-    {
+    }),
+    ...secured(api, https, log),
+    ...withAdditional('prometheus', config.metricsListeners, {
       ...metrics,
       purpose: `${metrics.purpose} over HTTP`,
       flag: '--metrics-port',
       preset: METRICS_PORT,
       host: config.metricsHost,
       asked: plainPort(config.metricsPort, metricsTls),
-    },
-    ...secured(metrics, metricsTls, 'prometheus.ssl.port', log),
+    }),
+    ...secured(metrics, metricsTls, log),
   ]
   const closings: (() => void)[] = []
   const connectionsMax = httpSocketsMax(specs.filter(({ asked }) => asked !== 'none').length)
@@ -149,8 +149,24 @@ export async function openHttpPorts(
 }
 
 /** As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear. */
-function plainPort(port: PortSpec['asked'], tlsPort: TlsPort | undefined): PortSpec['asked'] {
-  return tlsPort === undefined ? port : (port ?? 'none')
+function plainPort(port: PortSpec['asked'], tls: HttpsListeners | undefined): PortSpec['asked'] {
+  return tls === undefined ? port : (port ?? 'none')
+}
+
+/** An additional listener on the default port replaces the default listener, which would occupy that port. */
+function withAdditional(
+  prefix: string,
+  additional: ReadonlyMap<string, Address> | undefined,
+  main: PortSpec,
+): readonly PortSpec[] {
+  const others = [...(additional ?? [])].map(([name, { host, port }]) => ({
+    ...main,
+    flag: `${prefix}.listeners.tcp.${name}`,
+    host,
+    asked: port,
+  }))
+  const isReplaced = main.asked === undefined && others.some(({ asked }) => asked === main.preset)
+  return isReplaced ? others : [main, ...others]
 }
 
 function restrictionsOf(config: Config): Restrictions {
@@ -164,18 +180,19 @@ function restrictionsOf(config: Config): Restrictions {
   }
 }
 
-/** The TLS variant of a listener, if configured. Throws with a text for the operator if its files are unusable. */
+/** The TLS variants of a listener. Throws with a text for the operator if their files are unusable. */
 function secured(
   plain: Pick<PortSpec, 'purpose' | 'protocol' | 'listen'>,
-  port: TlsPort | undefined,
-  flag: string,
+  listeners: HttpsListeners | undefined,
   log: Log,
 ): readonly PortSpec[] {
-  if (port === undefined) return []
+  if (listeners === undefined) return []
   const { purpose, protocol, listen } = plain
-  const certificates = new CertificateReloader({ config: port.tls, purpose, log })
   const names = { purpose: `${purpose} over TLS (HTTPS)`, protocol: protocol.replace('http', 'https') }
-  return [{ ...names, listen, flag, asked: port.port, preset: 0, host: port.host, certificates }]
+  return listeners.addresses.map(({ host, port, setting }) => {
+    const certificates = new CertificateReloader({ config: listeners.tls, purpose, log })
+    return { ...names, listen, flag: setting, asked: port, preset: 0, host, certificates }
+  })
 }
 
 interface Handshakes {
