@@ -17,6 +17,7 @@ const TEST_FILE = /\.(?:test|arbitrary)\.ts$/
 const SECOND_ENTRY_POINTS = new Set([
   '@warren/backup/contents',
   '@warren/broker/transactions',
+  '@warren/config/conversion',
   '@warren/config/plugins',
   '@warren/config/service',
   '@warren/fakes/heap',

@@ -155,6 +155,7 @@ export const PACKAGES: Readonly<Record<string, Package>> = {
     imports: [
       'node-files',
       'backup/contents',
+      'config/conversion',
       'config/plugins',
       'config/service',
       'kernel',

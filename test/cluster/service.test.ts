@@ -2,10 +2,22 @@
 // script stands in for `systemctl show`; test/service runs the real one. Real processes.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
+import { get } from 'node:https'
 import { hostname, tmpdir, userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
-import { programFile, until } from '@warren/testkit/nodes'
+import { Authority } from '@warren/testkit/certificates'
+import { freePort, programFile, until } from '@warren/testkit/nodes'
 import { expect, onTestFinished, test } from 'vitest'
 
 const HOST = hostname().split('.')[0]
@@ -135,3 +147,67 @@ test.runIf(userInfo().uid === 0)(
     expect(service.read('etc/of-root')).toBe('')
   },
 )
+
+test("the service passes its check and starts with RabbitMQ's converted files, and serves each HTTP listener", async () => {
+  const { root, write, read, run, start } = installation()
+  const authority = new Authority()
+  onTestFinished(() => authority.remove())
+  authority.issue('localhost')
+  const [api, metrics, secureApi, secureMetrics] = [
+    await freePort(),
+    await freePort(),
+    await freePort(),
+    await freePort(),
+  ]
+  write('old/rabbitmq-env.conf', `NODENAME=rabbit@192.0.2.1\nDIST_PORT=${await freePort()}`)
+  write('old/enabled_plugins', '[rabbitmq_management].')
+  write('old/old-key.pem', 'the old key')
+  write(
+    'old/advanced.config',
+    '[{rabbit, [{ssl_options, [{certfile, "/etc/rabbitmq/old.pem"}, {password, "old"}, {keyfile, "/etc/rabbitmq/old-key.pem"}]}]}].',
+  )
+  write(
+    'old/rabbitmq.conf',
+    `listeners.tcp.default = 192.0.2.1:0
+    listeners.ssl.default = 192.0.2.1:0
+    management.listeners.tcp.a = 192.0.2.1:${api}
+    management.listeners.ssl.a = 192.0.2.1:${secureApi}
+    prometheus.listeners.tcp.a = ${metrics}
+    prometheus.listeners.ssl.a = 192.0.2.1:${secureMetrics}
+    cluster_formation.classic_config.nodes.1 = rabbit@192.0.2.1`,
+  )
+  const words = [
+    'migrate',
+    'config',
+    join(root, 'old'),
+    '--nodes',
+    'localhost=127.0.0.1',
+    '--output',
+    join(root, 'new'),
+  ]
+  expect(await run('ctl', ...words, '--dry-run')).toMatchObject({ exitCode: 64 })
+  expect(await run('ctl', ...words, '--certificates', root)).toMatchObject({ exitCode: 78 })
+  const converted = await run('ctl', ...words, '--certificates', authority.folder)
+  expect(converted).toEqual({ exitCode: 0, text: expect.stringContaining('old-key.pem: not copied') })
+  expect(read('new/localhost/advanced.config')).not.toContain('password')
+
+  cpSync(join(root, 'new/localhost'), join(root, 'etc/warren'), { recursive: true })
+  expect(await run('warren', '--check', '--fail-on-warnings')).toMatchObject({ exitCode: 0 })
+  const node = await start()
+  const headers = { authorization: `Basic ${btoa('guest:guest')}` }
+  const ca = readFileSync(authority.file('ca'))
+  const plain = async (port, path) => (await fetch(`http://127.0.0.1:${port}${path}`, { headers })).status
+  const secure = async (port, path) =>
+    (await once(get({ host: '127.0.0.1', port, path, headers, ca, agent: false }), 'response'))[0].resume().statusCode
+  const statuses = [
+    plain(api, '/api/overview'),
+    plain(metrics, '/metrics'),
+    secure(secureApi, '/api/overview'),
+    secure(secureMetrics, '/metrics'),
+  ]
+  expect(await Promise.all(statuses)).toEqual([200, 200, 200, 200])
+  await node.stop()
+
+  write('etc/warren/conf.d/old.conf', 'listeners.tcp.default = 192.0.2.1:5672')
+  expect((await run('warren', '--check')).text).toContain('192.0.2.1 is not an address of this machine')
+}, 120_000)

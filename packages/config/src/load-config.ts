@@ -51,6 +51,10 @@ export interface ConfigSources extends FileSources {
 export interface Check extends CheckRequest {
   /** The differences from RabbitMQ that apply to the configuration, one line each. */
   readonly differences: readonly string[]
+  /** The keys and variables that the files set. */
+  readonly entries: readonly ConfigEntry[]
+  /** The node runs in Warren's container image, which has RabbitMQ's paths. */
+  readonly isImage: boolean
 }
 
 type Loaded =
@@ -76,9 +80,9 @@ export function loadConfig(sources: ConfigSources): Result<Loaded, ConfigRefusal
   if (!commandLine.ok) return fail({ exitCode: EXIT_USAGE, problems: [`${commandLine.error} (see --help)`] })
   if (commandLine.value.kind !== 'flags') return ok(commandLine.value)
   const findings: Findings = { problems: [], warnings: [] }
-  const { config, givenKeys } = readConfig(commandLine.value, sources, findings)
+  const { config, givenKeys, ...origin } = readConfig(commandLine.value, sources, findings)
   const request = commandLine.value.check
-  const check = request && { ...request, differences: differencesFromRabbitmq(givenKeys, config.plugins) }
+  const check = request && { ...request, ...origin, differences: differencesFromRabbitmq(givenKeys, config.plugins) }
   if (findings.problems.length === 0) return ok({ kind: 'config', config, check })
   const problems = findings.problems.slice(0, PROBLEMS_SHOWN_MAX)
   const more = findings.problems.length - problems.length
@@ -137,7 +141,7 @@ function readConfig(
   command: ServiceCommand,
   given: ConfigSources,
   findings: Findings,
-): { readonly config: Config; readonly givenKeys: readonly string[] } {
+): { readonly config: Config; readonly givenKeys: readonly string[] } & Pick<Check, 'entries' | 'isImage'> {
   const { problems, warnings } = findings
   const { flags } = command
   const installation = installationOf(given.environment, command.hasServiceFlag)
@@ -199,7 +203,8 @@ function readConfig(
   const used = { read, values: [...named, ...Object.values(environment).map(String)] }
   warnings.push(...serviceWarnings(service, config, used, given))
   Object.freeze(warnings)
-  return { config, givenKeys: reader.givenKeys() }
+  const entries = [...variables.fromFile, ...merged.entries]
+  return { config, givenKeys: reader.givenKeys(), entries, isImage: volume !== undefined }
 }
 
 /** Reads the files without which a node can still start. */

@@ -15,6 +15,7 @@ import { factList, isFacts } from './output/facts.ts'
 import { terminalSafe } from './output/terminal-safe.ts'
 import { runPlugins } from './plugins/run-plugins.ts'
 import { type Ending, showFailure, showMisuse } from './run/command-failure.ts'
+import { isConversion, runConversion } from './run/convert-config.ts'
 import type { CtlRun } from './run/ctl-run.ts'
 import { withDefinitions } from './run/definitions-transfer.ts'
 import { runDetachCopy } from './run/detach-copy.ts'
@@ -66,6 +67,7 @@ export async function runCtl(given: CtlRun): Promise<number> {
     case 'command': {
       if (parsed.value.invocation.spec.name === 'list_backup') return runListBackup(parsed.value.invocation, run)
       if (parsed.value.invocation.spec.name === 'detach_copy') return runDetachCopy(parsed.value.invocation, run)
+      if (isConversion(parsed.value.invocation)) return runConversion(parsed.value.invocation, run)
       const invocation = await withNode(parsed.value.invocation, run)
       return typeof invocation === 'number' ? invocation : runCommand(invocation, run)
     }

@@ -4,7 +4,11 @@ import { readErlangTerm } from '../erlang/erlang-terms.ts'
 import type { Findings } from '../values/setting.ts'
 import { type ErlangSetting, readsApplication } from './erlang-settings.ts'
 
-const VARIABLES = ['RABBITMQ_SERVER_ERL_ARGS', 'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS', 'RABBITMQ_SERVER_START_ARGS']
+export const ARGUMENT_VARIABLES = [
+  'RABBITMQ_SERVER_ERL_ARGS',
+  'RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS',
+  'RABBITMQ_SERVER_START_ARGS',
+]
 /** Flags that name an application, followed by pairs of key and value. Every other flag is for the VM. */
 const APPLICATION = /^-(rabbit\w*|kernel|ssl|amqp_client|mnesia|ra|aten|sasl|lager|os_mon)$/
 const FLAG = /^(?:-[A-Za-z]|\+)/
@@ -29,7 +33,7 @@ export function readErlangArguments(
 ): ErlangArguments {
   const settings: ErlangSetting[] = []
   let cookie: string | undefined
-  for (const place of VARIABLES) {
+  for (const place of ARGUMENT_VARIABLES) {
     for (const [flag = '', ...words] of splitFlags((environment[place] ?? '').replace(QUOTED_WHOLE, '$2'))) {
       const application = APPLICATION.exec(flag)?.[1]
       if (!FLAG.test(flag))

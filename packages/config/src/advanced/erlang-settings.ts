@@ -256,7 +256,7 @@ function listeners(key: string, value: ErlangTerm): readonly Pair[] | undefined 
 }
 
 /** A string, or a tuple of four or eight numbers. */
-function address(value: ErlangTerm | undefined): string | undefined {
+export function address(value: ErlangTerm | undefined): string | undefined {
   const parts = tupleOf(value)
   if (parts === undefined) return textOf(value)
   if (!parts.every((part) => typeof part === 'number')) return undefined

@@ -10,6 +10,15 @@ export type ErlangTerm = string | number | readonly ErlangTerm[] | ErlangTuple |
 type ErlangTuple = { readonly tuple: readonly ErlangTerm[] }
 type ErlangMap = { readonly map: readonly (readonly [key: ErlangTerm, value: ErlangTerm])[] }
 
+/** A term and its place in the text. `end` is exclusive. */
+export interface LocatedTerm {
+  readonly term: ErlangTerm
+  readonly start: number
+  readonly end: number
+  /** The terms that are written inside this one, in order. */
+  readonly children: readonly LocatedTerm[]
+}
+
 /** Real files nest about ten levels deep. The limit keeps the recursion far from the end of the stack. */
 export const TERM_DEPTH_MAX = 100
 /** Converting digits to a bigint takes more than linear time. */
@@ -69,6 +78,12 @@ export function isErlangTerms(text: string): boolean {
 
 /** Parses one term and its final dot. An error names the line and column, but never quotes the text: it may be secret. */
 export function readErlangTerm(text: string): Result<ErlangTerm, string> {
+  const located = locateErlangTerm(text)
+  return located.ok ? ok(located.value.term) : located
+}
+
+/** Like `readErlangTerm`, for a caller that edits the text. */
+export function locateErlangTerm(text: string): Result<LocatedTerm, string> {
   try {
     return ok(new TermParser(text).parse())
   } catch (error) {
@@ -102,6 +117,8 @@ class TermParser {
   readonly #text: string
   #at = 0
   #depth = 0
+  #blanks = { from: 0, to: 0 }
+  #siblings: LocatedTerm[] = []
 
   constructor(text: string) {
     this.#text = text
@@ -111,8 +128,8 @@ class TermParser {
     return this.#skip('[') && (this.#skip('{') || this.#skip(']'))
   }
 
-  parse(): ErlangTerm {
-    const term = this.#term()
+  parse(): LocatedTerm {
+    const term = this.#located()
     this.#expect('.')
     this.#skipBlanks()
     if (this.#at < this.#text.length) throw this.#error('unexpected text after the final "."')
@@ -120,12 +137,23 @@ class TermParser {
   }
 
   #term(): ErlangTerm {
+    return this.#located().term
+  }
+
+  #located(): LocatedTerm {
+    this.#skipBlanks()
+    const [start, siblings] = [this.#at, this.#siblings]
+    const children: LocatedTerm[] = []
+    this.#siblings = children
     this.#depth += 1
     if (this.#depth > TERM_DEPTH_MAX) throw this.#error(`terms are nested more than ${TERM_DEPTH_MAX} levels deep`)
     const term = this.#compound() ?? this.#string() ?? this.#number() ?? this.#atomOrFun()
     if (term === undefined) throw this.#expected('a value')
     this.#depth -= 1
-    return term
+    const located = { term, start, end: this.#tokenEnd, children }
+    siblings.push(located)
+    this.#siblings = siblings
+    return located
   }
 
   #compound(): ErlangTerm | undefined {
@@ -310,7 +338,14 @@ class TermParser {
   }
 
   #skipBlanks(): void {
+    const from = this.#at
     while (this.#match(BLANK) !== undefined);
+    if (this.#at > from) this.#blanks = { from, to: this.#at }
+  }
+
+  /** The position without the blanks that were skipped in order to look at the next token. */
+  get #tokenEnd(): number {
+    return this.#at === this.#blanks.to ? this.#blanks.from : this.#at
   }
 
   #match(sticky: RegExp): RegExpExecArray | undefined {

@@ -41,7 +41,7 @@ interface LocatedEntry extends ConfigEntry {
 const INCLUDE_DEPTH_MAX = 10
 const FILES_MAX = 1000
 const REFERENCE = /\$\(([^()<][^()]*)\)/
-const CONTENT_OF = /^\$\(<(.+)\)$/
+export const CONTENT_OF = /^\$\(<(.+)\)$/
 /** Bound the work for values that refer to each other. */
 const REFERENCES_MAX = 100
 const EXPANDED_LENGTH_MAX = 65_536
@@ -130,7 +130,7 @@ function matchesGlob(name: string, [first = '', ...parts]: readonly string[]): b
   return name.startsWith(first) && name.slice(at).endsWith(last)
 }
 
-function beside(file: string, other: string): string {
+export function beside(file: string, other: string): string {
   return isAbsolute(other) ? other : join(dirname(file), other)
 }
 

@@ -31,7 +31,7 @@ test('values that RabbitMQ has in quotes, over lines, and behind tabs', () => {
   expect(statements).toEqual([
     { key: 'default_pass', value: 'C:\\', line: 1 },
     { key: 'cluster_name', value: 'x', line: 2 },
-    { key: 'motd', value: '  one\ntwo # 2', line: 3 },
+    { key: 'motd', value: '  one\ntwo # 2', line: 3, lastLine: 6 },
     { key: 'heartbeat', value: '5', line: 7 },
   ])
 })

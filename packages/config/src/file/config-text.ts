@@ -8,6 +8,8 @@ interface FileEntry {
   readonly value: string
   /** 1-based. */
   readonly line: number
+  /** Only for a value that continues on further lines. */
+  readonly lastLine?: number
 }
 
 /** Names a file, or several with `*` in the last part of the path. */
@@ -51,13 +53,18 @@ export function parseConfigText(content: string): ConfigText {
     const trimmed = (lines[at] ?? '').trim() // Also removes a byte order mark.
     if (COMMENT.test(trimmed)) continue
     try {
-      statements.push({ ...parseStatement(trimmed, nextLine), line })
+      statements.push({ ...parseStatement(trimmed, nextLine), line, ...(at >= line && { lastLine: at + 1 }) })
     } catch (error) {
       if (!(error instanceof LineError)) throw error
       problems.push({ line, text: error.message })
     }
   }
   return { statements, problems }
+}
+
+/** Formats a value without line breaks so that parsing the result gives the same value. */
+export function showConfigValue(value: string): string {
+  return /^['"\s]|#|\s$/.test(value) ? `"${value.replace(/["\\]/g, '\\$&')}"` : value
 }
 
 function parseStatement(line: string, nextLine: () => string | undefined): Statement {

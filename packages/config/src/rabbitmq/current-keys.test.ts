@@ -78,7 +78,7 @@ test.each([
 
 test.each(FIXED_LIMITS)("$name is reported from RabbitMQ's default upwards, and refused below it", (limit) => {
   const { name, rabbitmqDefault, subject, instead } = limit
-  const file = (value) => `mqtt.listeners.tcp.1 = 1883\n${name} = ${value}`
+  const file = (value) => `mqtt.listeners.tcp.1 = 1883\nstomp.listeners.tcp.1 = 61613\n${name} = ${value}`
   for (const value of [rabbitmqDefault, rabbitmqDefault * 5, 'infinity'])
     expect(warnings(file(value))).toEqual([`RabbitMQ settings not applied: ${name}. ${instead}`])
   for (const value of [rabbitmqDefault - 1, 'few'])

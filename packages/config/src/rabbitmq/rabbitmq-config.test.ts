@@ -194,7 +194,10 @@ describe('TLS for clients', () => {
     const { amqpListeners, tlsListeners, clientTls, https } = config({ environment })
     expect([amqpListeners, tlsListeners]).toEqual([[], [{ host: undefined, port: 5600 }]])
     expect(clientTls).toMatchObject({ certFile: '/a', keyFile: '/b', asksCertificate: false })
-    expect(https).toMatchObject({ addresses: [{ port: 15671 }], tls: { certFile: '/a', keyFile: '/b', asksCertificate: false } })
+    expect(https).toMatchObject({
+      addresses: [{ port: 15671 }],
+      tls: { certFile: '/a', keyFile: '/b', asksCertificate: false },
+    })
     const asking = config({ environment: { ...environment, RABBITMQ_SSL_CACERTFILE: '/c' } })
     expect(asking.clientTls).toMatchObject({ caCertFile: '/c', asksCertificate: true, needsCertificate: true })
   })

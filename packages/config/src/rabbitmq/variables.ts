@@ -14,6 +14,8 @@ type Sources = FileSources & { readonly hostName: string }
 interface RabbitmqVariables {
   /** The process environment plus the variables from files, in the form that the settings expect. */
   readonly environment: Environment
+  /** The variables that `rabbitmq-env.conf` has set, with their prefixed names as keys. */
+  readonly fromFile: readonly ConfigEntry[]
   /** Variables whose key depends on their value. */
   readonly entries: readonly ConfigEntry[]
   /** The TLS port for AMQP that the variables ask for. */
@@ -52,7 +54,8 @@ const SHARED_FILES = ['CERTFILE', 'KEYFILE', 'CACERTFILE']
 
 /** `file`: `rabbitmq-env.conf`, which need not exist. */
 export function rabbitmqVariables(sources: Sources, file: string | undefined, findings: Findings): RabbitmqVariables {
-  const environment = withImageTls(withSecrets(withConfEnvFile(sources, file, findings), sources, findings.problems))
+  const withFile = withConfEnvFile(sources, file, findings)
+  const environment = withImageTls(withSecrets(withFile, sources, findings.problems))
   const isSet = (name: string): boolean => (environment[name] ?? '') !== ''
   const log = environment['RABBITMQ_LOG']?.split(',') ?? []
   const ignored = WITHOUT_EFFECT.filter((name) => isSet(name) && !(isSet('WARREN_VOLUME') && IN_VOLUME.includes(name)))
@@ -72,6 +75,11 @@ export function rabbitmqVariables(sources: Sources, file: string | undefined, fi
       RABBITMQ_LOGS: logsElsewhere ? undefined : environment['RABBITMQ_LOGS'],
       RABBITMQ_NODE_PORT: isTls ? undefined : environment['RABBITMQ_NODE_PORT'],
     },
+    fromFile: Object.entries(withFile).flatMap(([key, value]) =>
+      value && value !== sources.environment[key] && isSupportedVariable(key)
+        ? [{ key, value, place: file ?? '' }]
+        : [],
+    ),
     entries: watermarkEntries(environment),
     tlsPort: isTls ? (port.ok ? port.value : TLS_PORT) : undefined,
     httpsPort: isSet('RABBITMQ_MANAGEMENT_SSL_CERTFILE') ? HTTPS_PORT : undefined,
@@ -102,13 +110,12 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
   for (const line of unreadableLines)
     problems.push(`${path} line ${line}: the line has an unclosed quote or reads another file, which needs a shell`)
   const all: Record<string, string | undefined> = { ...environment }
-  const hasReference = (name: string): boolean => new RegExp(`^[^#\\n]*\\b${name}\\s*=[^#\\n]*\\$`, 'm').test(file.text) // The name is a known variable.
   for (const [name, value] of values) {
-    const prefixed = name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
-    const isSupported = SUPPORTED.includes(prefixed) || LENIENT.includes(prefixed)
+    const prefixed = withPrefix(name)
+    const isSupported = isSupportedVariable(prefixed)
     const placesData = IN_VOLUME.includes(prefixed) && (environment['WARREN_VOLUME'] ?? '') !== ''
     if ((environment[prefixed] ?? '') !== '' || !(isSupported || WITHOUT_EFFECT.includes(prefixed))) continue
-    if (value === '' && isSupported && !LENIENT.includes(prefixed) && hasReference(name))
+    if (value === '' && isSupported && !LENIENT.includes(prefixed) && hasReference(name, file.text))
       problems.push(`${path}: ${name} refers to an unset or empty variable`)
     else if (value !== undefined || !(isSupported || placesData)) all[prefixed] = value ?? name
     else {
@@ -117,6 +124,19 @@ function withConfEnvFile(sources: Sources, path: string | undefined, { problems,
     }
   }
   return all
+}
+
+export function withPrefix(name: string): string {
+  return name.startsWith(PREFIX) ? name : `${PREFIX}${name}`
+}
+
+export function isSupportedVariable(prefixed: string): boolean {
+  return SUPPORTED.includes(prefixed) || LENIENT.includes(prefixed)
+}
+
+/** True if the file computes the variable from another one. `name` consists of word characters. */
+export function hasReference(name: string, text: string): boolean {
+  return new RegExp(`^[^#\\n]*\\b${name}\\s*=[^#\\n]*\\$`, 'm').test(text)
 }
 
 /** Fills in the defaults that older Docker images have for the TLS variables. */

@@ -150,7 +150,8 @@ export function tlsPortsOf(values: TlsPortValues, dependencies: TlsPortDependenc
 function mainHttpsAddress(values: TlsPortValues, fromVariables: number | undefined): OptionalAddress {
   const { httpsHost, httpsPort, httpHost, httpPort, isHttpsOnly } = values
   if (httpsPort !== undefined) return { host: httpsHost, port: httpsPort }
-  if (isHttpsOnly) return { host: httpHost, port: plainPort(httpPort) ?? HTTPS_PORT, setting: 'management.listener.ssl' }
+  if (isHttpsOnly)
+    return { host: httpHost, port: plainPort(httpPort) ?? HTTPS_PORT, setting: 'management.listener.ssl' }
   return fromVariables === undefined ? { host: httpsHost } : { host: httpHost, port: fromVariables }
 }
 

@@ -50,6 +50,8 @@ interface PortSpec {
   readonly listen: (place: Place) => Promise<HttpServer>
 }
 
+type Endpoint = Pick<PortSpec, 'purpose' | 'protocol' | 'listen'>
+
 interface HttpDependencies {
   readonly node: NodeControl
   readonly log: Log
@@ -76,7 +78,6 @@ export async function openHttpPorts(
   config: Config,
   { node, log, listeners, secret, audited, setupLink, scrapeGroup }: HttpDependencies,
 ): Promise<() => void> {
-  const { https, metricsTls } = config
   const common = { node, log, scrapeGroup, proxies: new TrustedProxies(config), ...accessLog(config, log) }
   const provider =
     config.singleSignOn &&
@@ -115,7 +116,24 @@ export async function openHttpPorts(
         requiresLogin: config.metricsRequireLogin,
       }),
   }
-  const specs: PortSpec[] = [
+  const specs = portSpecsOf(config, api, metrics, log)
+  const closings: (() => void)[] = []
+  const connectionsMax = httpSocketsMax(specs.filter(({ asked }) => asked !== 'none').length)
+  const handshakes = { handshakeMs: config.tlsHandshakeMs, scheduler: node.scheduler }
+  for (const spec of specs) {
+    const opened = await open(spec, log, { ...handshakes, connectionsMax })
+    if (opened === undefined) continue
+    closings.push(opened.close)
+    listeners.push(opened.listener)
+  }
+  return () => {
+    for (const close of closings) close()
+  }
+}
+
+function portSpecsOf(config: Config, api: Endpoint, metrics: Endpoint, log: Log): readonly PortSpec[] {
+  const { https, metricsTls } = config
+  return [
     ...withAdditional('management', config.httpListeners, {
       ...api,
       flag: '--http-port',
@@ -134,18 +152,6 @@ export async function openHttpPorts(
     }),
     ...secured(metrics, metricsTls, log),
   ]
-  const closings: (() => void)[] = []
-  const connectionsMax = httpSocketsMax(specs.filter(({ asked }) => asked !== 'none').length)
-  const handshakes = { handshakeMs: config.tlsHandshakeMs, scheduler: node.scheduler }
-  for (const spec of specs) {
-    const opened = await open(spec, log, { ...handshakes, connectionsMax })
-    if (opened === undefined) continue
-    closings.push(opened.close)
-    listeners.push(opened.listener)
-  }
-  return () => {
-    for (const close of closings) close()
-  }
 }
 
 /** As in RabbitMQ, configuring only a TLS port disables the plain one, so that passwords are not sent in clear. */
@@ -181,11 +187,7 @@ function restrictionsOf(config: Config): Restrictions {
 }
 
 /** The TLS variants of a listener. Throws with a text for the operator if their files are unusable. */
-function secured(
-  plain: Pick<PortSpec, 'purpose' | 'protocol' | 'listen'>,
-  listeners: HttpsListeners | undefined,
-  log: Log,
-): readonly PortSpec[] {
+function secured(plain: Endpoint, listeners: HttpsListeners | undefined, log: Log): readonly PortSpec[] {
   if (listeners === undefined) return []
   const { purpose, protocol, listen } = plain
   const names = { purpose: `${purpose} over TLS (HTTPS)`, protocol: protocol.replace('http', 'https') }

@@ -4,6 +4,7 @@
  */
 import { Oauth2Provider, openBackends } from '@warren/auth-backends'
 import { type Check, type Config, cookieProblem } from '@warren/config'
+import { findLeftovers } from '@warren/config/conversion'
 import { escapeControls, type Log, type LogFields, redact, SILENT_LOG, type VhostName } from '@warren/kernel'
 import { domainErrorText } from '@warren/model'
 import { definitionSections, type ImportPlace } from '@warren/operations'
@@ -46,6 +47,7 @@ export async function checkNode(
   }
   const log = warningLog(warn)
   for (const warning of [...config.warnings, ...service.warnings]) warn(warning)
+  for (const leftover of await findLeftovers(config, request)) warn(leftover)
   for (const problem of service.problems) output.error(`warren: ${problem}`)
   if (config.formation === undefined && config.formationRefusal !== undefined)
     warn(`a node without data will not start: ${config.formationRefusal}`)

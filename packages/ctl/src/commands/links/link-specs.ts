@@ -6,6 +6,7 @@ import { prettyTable } from '../../output/list-writer.ts'
 import type { PartialSpec } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { adapted } from '../actions/action-specs.ts'
+import { CONVERSION_OPTIONS, CONVERSION_USAGE } from './conversion-spec.ts'
 
 const BANNERS: ReadonlyMap<string, string> = new Map([
   ['plan', 'Planning the migration; nothing is changed ...'],
@@ -21,6 +22,7 @@ export const MIGRATE_SPEC: PartialSpec = {
   section: 'Operations',
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
   usage:
+    CONVERSION_USAGE +
     '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--amqp10 <when>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--ignore-uncounted-delayed] [--force]',
   arguments: [
     {
@@ -34,6 +36,7 @@ export const MIGRATE_SPEC: PartialSpec = {
     },
   ],
   options: [
+    ...CONVERSION_OPTIONS,
     { flags: '--password-file <file>', text: 'reads the password from this file; - is standard input' },
     { flags: '--amqp <addresses>', text: 'comma-separated AMQP addresses, if not the port that the HTTP API reports' },
     {
