@@ -179,6 +179,14 @@ describe('a listener on one network stays on one network', () => {
     expect(convert(files).result.error).toEqual([expect.stringContaining('2001:db8::5, 10.0.0.5')])
   })
 
+  test("an enabled plugin's listener in the arguments of the VM is kept", () => {
+    const { config } = convert({
+      'rabbitmq-env.conf': `SERVER_ADDITIONAL_ERL_ARGS='-rabbitmq_mqtt tcp_listeners [{"127.0.0.1",1884}]'`,
+      enabled_plugins: '[rabbitmq_mqtt].',
+    }).loaded()
+    expect(config.pluginListeners).toMatchObject([{ address: { host: '127.0.0.1', port: 1884 } }])
+  })
+
   test('they replace the old ones in order', () => {
     const { config } = convert(files, 'node-2=2001:db8::6+10.0.0.6').loaded()
     expect(config).toMatchObject({ amqpListeners: [{ host: '2001:db8::6' }], httpHost: '10.0.0.6' })
@@ -199,6 +207,7 @@ test.each([
   ],
   [{ 'advanced.config': '[{rabbitmq_shovel, [{shovels, [{s, []}]}]}].' }, 'static shovel s'],
   [{ enabled_plugins: 'rabbitmq_mqtt' }, 'Expected a list of plugins'],
+  [{ 'rabbitmq-env.conf': 'ENABLED_PLUGINS=ALL' }, 'List the plugins'],
   [{ 'rabbitmq.conf': 'load_definitions = /opt/d.json' }, 'Copy it to'],
   [{ 'rabbitmq.conf': 'load_definitions = /etc/rabbitmq/d.json' }, 'd.json does not exist'],
   [{ 'rabbitmq.conf': 'load_definitions = /etc/rabbitmq/d.json', 'd.json': '{' }, 'd.json: '],

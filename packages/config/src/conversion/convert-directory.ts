@@ -87,7 +87,8 @@ function convertAll({ source: path, output, machines, certificates }: Conversion
 function oldBrokerOf(given: { source: SourceDirectory; installation: Installation }): OldBroker {
   // `$(hostname)` in rabbitmq-env.conf is right on every machine, as localhost is.
   const machine = { host: 'localhost', addresses: [] }
-  const { seen } = convertSettings({ ...given, machine, certificate: undefined, oldAddresses: [], oldHosts: new Set() })
+  const unknown = { oldAddresses: [], oldHosts: new Set<string>(), oldPlugins: [] }
+  const { seen, plugins } = convertSettings({ ...given, ...unknown, machine, certificate: undefined })
   const subjects = seen.flatMap(({ key, value }) => subjectOf(key, value) ?? [])
   const isFixed = (host: string): boolean => !isPortable(host) && !host.includes('$(')
   const hosts = subjects.map(({ kind, text }) => {
@@ -98,6 +99,7 @@ function oldBrokerOf(given: { source: SourceDirectory; installation: Installatio
   return {
     oldAddresses: [...new Set(addresses.filter(isFixed))],
     oldHosts: new Set(hosts.filter(isFixed).map((host) => host.toLowerCase())),
+    oldPlugins: plugins,
   }
 }
 

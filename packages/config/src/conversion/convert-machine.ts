@@ -98,6 +98,7 @@ function convertPlugins(path: string | undefined, sources: FileSources, conversi
   } else if (sources.environment['RABBITMQ_ENABLED_PLUGINS_FILE'])
     problems.push(`ENABLED_PLUGINS_FILE: ${path} does not exist. Copy it from RabbitMQ's machine`)
   conversion.plugins = sources.environment['RABBITMQ_ENABLED_PLUGINS']?.match(/\w+/g) ?? conversion.plugins
+  if (conversion.plugins.includes('ALL')) problems.push('ENABLED_PLUGINS: ALL is not supported. List the plugins')
 }
 
 /** Undefined if the converted files have a problem. */
@@ -111,7 +112,7 @@ function checkedConfig(conversion: Conversion, root: string): Config | undefined
   const hidden = loaded.config.staticShovels.map(({ name }) => `static shovel ${name}`)
   for (const { key, value, place, erlangName } of loaded.check?.entries ?? []) {
     const isNew = key.startsWith('RABBITMQ_') || machine.addresses.includes(subjectOf(key, value)?.text ?? '')
-    const edit = isNew ? undefined : editOf(key, value, target, conversion.plugins)
+    const edit = isNew ? undefined : editOf(key, value, target)
     if (edit !== undefined && edit.kind !== 'external') hidden.push(`${place}: ${erlangName ?? key}`)
   }
   for (const label of hidden)
@@ -218,7 +219,7 @@ function checkCertificates(conversion: Conversion): void {
   const { files, seen, target } = conversion
   const { machine } = target
   const names = seen.flatMap(({ key, value }) => {
-    const edit = subjectOf(key, value)?.kind === 'certificate' ? editOf(key, value, target, []) : undefined
+    const edit = subjectOf(key, value)?.kind === 'certificate' ? editOf(key, value, target) : undefined
     return edit?.kind === 'replace' ? (conversion.nameOf(edit.to) ?? []) : []
   })
   for (const name of new Set(target.certificate === undefined ? names : [CERTIFICATE_FILE])) {

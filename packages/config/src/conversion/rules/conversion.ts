@@ -39,7 +39,7 @@ export class Conversion {
   /** Returns the edit that the caller has to apply to the setting, and reports it. */
   decide(entry: ConfigEntry): Extract<Edit, { kind: 'remove' | 'replace' }> | undefined {
     this.seen.push(entry)
-    const edit = editOf(entry.key, entry.value, this.target, this.plugins)
+    const edit = editOf(entry.key, entry.value, this.target)
     this.#report(`${entry.place}: ${entry.erlangName ?? entry.key}`, edit)
     return edit?.kind === 'remove' || edit?.kind === 'replace' ? edit : undefined
   }

@@ -12,6 +12,8 @@ export interface OldBroker {
   readonly oldAddresses: readonly string[]
   /** The names and addresses that mean RabbitMQ, in lower case. */
   readonly oldHosts: ReadonlySet<string>
+  /** The plugins that are enabled in RabbitMQ. */
+  readonly oldPlugins: readonly string[]
 }
 
 export interface Target extends OldBroker {
@@ -61,11 +63,11 @@ export const REASONS = {
 const PLUGIN_LISTENER =
   /^(mqtt|stomp|stream)\.listeners\.(?:tcp|ssl)\.|^(web_\w+)\.(?:(?:tcp|ssl|tls)\.)?(?:port|listener)$/
 
-/** `plugins`: those that are enabled in RabbitMQ. Undefined if the setting stays as it is. */
-export function editOf(key: string, value: string, target: Target, plugins: readonly string[]): Edit | undefined {
+/** Undefined if the setting stays as it is. */
+export function editOf(key: string, value: string, target: Target): Edit | undefined {
   const [, tcpPlugin, webPlugin] = PLUGIN_LISTENER.exec(key) ?? []
   const plugin = tcpPlugin ?? webPlugin
-  if (plugin !== undefined && value !== 'none' && !withDependencies(plugins).includes(`rabbitmq_${plugin}`))
+  if (plugin !== undefined && value !== 'none' && !withDependencies(target.oldPlugins).includes(`rabbitmq_${plugin}`))
     return remove(REASONS.plugin)
   if (key === 'cluster_partition_handling' && value === 'pause_if_all_down') return remove(REASONS.pause)
 
