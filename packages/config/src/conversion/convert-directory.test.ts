@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -161,6 +161,16 @@ test('nothing is overwritten, and nothing is written if one directory exists', (
   expect(readdirSync(output)).toEqual(['node-2', 'node-3'])
 })
 
+test('a symbolic link is followed, and refused if its target is missing', () => {
+  const { folder, output, again, loaded } = convert({ 'conf.d/10.conf': '' })
+  rmSync(output, { recursive: true })
+  symlinkSync('../../site.conf', join(folder, 'rabbitmq/conf.d/20.conf'))
+  expect(again().error).toEqual([expect.stringContaining('20.conf is a symbolic link to ../../site.conf')])
+  writeFileSync(join(folder, 'site.conf'), 'heartbeat = 7')
+  expect(again().ok).toBe(true)
+  expect(loaded().config.heartbeatSeconds).toBe(7)
+})
+
 test('long names and another inter-node port reach the list of peers', () => {
   const { config } = convert({ 'rabbitmq-env.conf': 'NODE_PORT=5700' }, 'a.example,b.example').loaded('b.example')
   expect(config.nodeName).toBe('rabbit@b.example')
@@ -206,6 +216,7 @@ test.each([
     'cannot be converted',
   ],
   [{ 'advanced.config': '[{rabbitmq_shovel, [{shovels, [{s, []}]}]}].' }, 'static shovel s'],
+  [{ 'rabbitmq.conf': 'include ../site/*.conf' }, 'leaves the copy'],
   [{ enabled_plugins: 'rabbitmq_mqtt' }, 'Expected a list of plugins'],
   [{ 'rabbitmq-env.conf': 'ENABLED_PLUGINS=ALL' }, 'List the plugins'],
   [{ 'rabbitmq.conf': 'load_definitions = /opt/d.json' }, 'Copy it to'],

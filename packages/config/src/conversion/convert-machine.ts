@@ -2,7 +2,7 @@
  * Converts RabbitMQ's files for one machine, in memory. The node's own loader finds the files and checks the result, on
  * a file system in which the new configuration directory has the converted files, and else those of the copy.
  */
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, isAbsolute, join } from 'node:path'
 import { fail, ok } from '@warren/kernel'
 import { isErlangTerms } from '../erlang/erlang-terms.ts'
 import { beside, type FileSources, matchingFiles, readOptionalFile } from '../file/config-files.ts'
@@ -50,8 +50,12 @@ export function convertSettings(target: Target): Conversion {
     else {
       const converted = convertConfFile(name, text, conversion)
       files.set(name, converted.text)
-      for (const pattern of converted.includes)
+      for (const pattern of converted.includes) {
+        // The loader accepts a pattern without a match. An absolute path was checked by its edit.
+        if (!isAbsolute(pattern) && conversion.nameOf(beside(path, pattern)) === undefined)
+          problems.push(`${name}: include ${pattern} leaves the copy. Move its files into the copy, and edit the line`)
         for (const included of matchingFiles(beside(path, pattern), sources, problems)) paths.add(included)
+      }
     }
   }
   // The service does not start without a main file.

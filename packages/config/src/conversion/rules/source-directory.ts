@@ -1,5 +1,5 @@
 /** The copy of RabbitMQ's configuration directory. Symbolic links are followed. */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** These limits stop the walk of a directory that was named by mistake, and of symbolic links that form a loop. */
@@ -25,9 +25,15 @@ export class SourceDirectory {
           throw new Error(
             `${path} has more than ${ENTRIES_MAX} entries or ${DEPTH_MAX} levels. Name a copy of /etc/rabbitmq`,
           )
-        const status = statSync(join(path, directory, name), { throwIfNoEntry: false })
-        if (status?.isDirectory() === true) walk(join(directory, name), depth + 1)
-        else if (status?.isFile() === true) names.push(join(directory, name))
+        const file = join(path, directory, name)
+        const status = statSync(file, { throwIfNoEntry: false })
+        // On RabbitMQ's machine, the link may lead to settings that restrict access.
+        if (status === undefined)
+          throw new Error(
+            `${file} is a symbolic link to ${readlinkSync(file)}, which does not exist. Copy RabbitMQ's directory with cp -rL or tar -h, or remove the link`,
+          )
+        if (status.isDirectory()) walk(join(directory, name), depth + 1)
+        else if (status.isFile()) names.push(join(directory, name))
       }
     }
     walk('', 0)
