@@ -1,9 +1,13 @@
+import { lookup } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, test, vi } from 'vitest'
 import { load } from '../../test-support/config-fixture.ts'
 import { findLeftovers } from './leftovers.ts'
+import { thisHost } from './local-host.ts'
+
+vi.mock('node:dns/promises', () => ({ lookup: vi.fn() }))
 
 const ADDRESSES = { 'old-1': ['10.0.0.5'], alias: ['10.0.1.1'], hare: ['127.0.1.1'] }
 const HOST = { name: 'hare.example.org', addresses: ['10.0.1.1'], lookUp: async (host) => ADDRESSES[host] ?? [] }
@@ -72,6 +76,12 @@ test("RabbitMQ's paths are in order for a node whose configuration is in /etc/ra
   expect(await findLeftovers(value.config, value.check, HOST)).toEqual([])
 })
 
-test('a resolver that does not respond causes no warning', async () => {
-  expect(await leftovers({ 'rabbitmq.conf': PEERS }, {}, { ...HOST, lookUp: async () => undefined })).toEqual([])
+test.each([
+  ['EAI_AGAIN', { warnings: 0, queries: 1 }],
+  ['ENOTFOUND', { warnings: 2, queries: 3 }],
+])('a resolver that fails with %s causes %j', async (code, expected) => {
+  vi.mocked(lookup).mockReset().mockRejectedValue({ code })
+  const text = `${PEERS}\ncluster_formation.classic_config.nodes.2 = rabbit@old-2\nstream.advertised_host = old-3`
+  const warnings = await leftovers({ 'rabbitmq.conf': text }, {}, { ...HOST, lookUp: thisHost().lookUp })
+  expect({ warnings: warnings.length, queries: vi.mocked(lookup).mock.calls.length }).toEqual(expected)
 })

@@ -186,12 +186,17 @@ function isRabbitmqExport(document: JsonObject): boolean {
   )
 }
 
+/** Makes one query at a time, and none after the resolver has failed, because each would wait for its timeout. */
 function withCache(local: LocalHost): LocalHost {
   const lookups = new Map<string, ReturnType<LocalHost['lookUp']>>()
+  let previous: ReturnType<LocalHost['lookUp']> = Promise.resolve([])
   return {
     ...local,
     lookUp(host) {
-      if (!lookups.has(host) && lookups.size < LOOKUPS_MAX) lookups.set(host, local.lookUp(host))
+      if (!lookups.has(host) && lookups.size < LOOKUPS_MAX) {
+        previous = previous.then((addresses) => addresses && local.lookUp(host))
+        lookups.set(host, previous)
+      }
       return lookups.get(host) ?? Promise.resolve(undefined)
     },
   }

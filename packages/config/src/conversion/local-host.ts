@@ -24,7 +24,7 @@ export function thisHost(): LocalHost {
       Promise.race([
         lookup(host, { all: true }).then(
           (found) => found.map(({ address }) => address),
-          () => [],
+          ({ code }: NodeJS.ErrnoException) => (code === 'ENOTFOUND' ? [] : undefined),
         ),
         sleep(LOOKUP_MS, undefined, { ref: false }),
       ]),
