@@ -1,6 +1,5 @@
 /** `migrate config` converts a copy of RabbitMQ's configuration directory. It contacts no node. */
 import type { ConversionReport } from '@warren/config/conversion'
-import { CONVERSION_OPTIONS } from '../commands/links/conversion-spec.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_CONFIG, EXIT_USAGE } from '../spec/exit-code.ts'
 import { showMisuse } from './command-failure.ts'
@@ -16,11 +15,6 @@ export async function runConversion(invocation: Invocation, run: CtlRun): Promis
   const misuse = (text: string): number => showMisuse({ kind: 'invalid', exitCode: EXIT_USAGE, text, spec }, run)
   const [source, nodes, output] = [given[1], options['nodes']?.toString(), options['output']?.toString()]
   if (!source || !nodes || !output) return misuse('migrate config needs a copy of /etc/rabbitmq, --nodes and --output.')
-  // An ignored --dry-run would write the files.
-  const other = Object.keys(options).find(
-    (name) => !CONVERSION_OPTIONS.some(({ flags }) => flags.startsWith(`--${name} `)),
-  )
-  if (other !== undefined) return misuse(`--${other} does not apply to migrate config.`)
 
   // Imported late, because it loads all settings of a node.
   const { convertDirectory, parseMachines } = await import('@warren/config/conversion')

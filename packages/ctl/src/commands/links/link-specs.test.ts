@@ -18,6 +18,15 @@ async function migrate(args: readonly string[], value: Json, file?: string) {
   return { ...outcome, requests }
 }
 
+test.each([
+  ['start', '--output=warren'],
+  ['config', '--dry-run'],
+])('migrate %s refuses %s, which belongs to another step', async (step, option) => {
+  const { exitCode, requests, err } = await migrate([step, 'x', option], {})
+  expect({ exitCode, requests }).toEqual({ exitCode: 64, requests: [] })
+  expect(err).toContain(`does not apply to migrate ${step}`)
+})
+
 const TOTALS = { carried_here: 1200, carried_there: 0, under_way: 3, twice: 0, messages_here: 5, messages_there: 0 }
 const PROOF = { from: 'http://old', goal: 'here', since: 0, left: [], missing: [], unknown: [], queues: [] }
 

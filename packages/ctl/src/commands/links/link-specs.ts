@@ -6,7 +6,7 @@ import { prettyTable } from '../../output/list-writer.ts'
 import type { PartialSpec } from '../../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../../spec/exit-code.ts'
 import { adapted } from '../actions/action-specs.ts'
-import { CONVERSION_OPTIONS, CONVERSION_USAGE } from './conversion-spec.ts'
+import { CONVERSION_OPTIONS, CONVERSION_USAGE, checkConversionOptions } from './conversion-spec.ts'
 
 const BANNERS: ReadonlyMap<string, string> = new Map([
   ['plan', 'Planning the migration; nothing is changed ...'],
@@ -59,6 +59,7 @@ export const MIGRATE_SPEC: PartialSpec = {
   },
   result: { kind: 'facts', text: migrationText },
   exitCodeOf: migrationExitCode,
+  check: checkConversionOptions,
 }
 
 /** 65 when messages are missing; 69 when the plan has obstacles or a count is unavailable. */
