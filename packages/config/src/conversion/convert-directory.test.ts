@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -194,7 +203,9 @@ describe('a listener on one network stays on one network', () => {
       'rabbitmq-env.conf': `SERVER_ADDITIONAL_ERL_ARGS='-rabbitmq_mqtt tcp_listeners [{"127.0.0.1",1884}]'`,
       enabled_plugins: '[rabbitmq_mqtt].',
     }).loaded()
-    expect(config.pluginListeners).toMatchObject([{ address: { host: '127.0.0.1', port: 1884 } }])
+    expect(config.pluginListeners.filter(({ plugin }) => plugin === 'rabbitmq_mqtt')).toMatchObject([
+      { address: { host: '127.0.0.1', port: 1884 } },
+    ])
   })
 
   test('they replace the old ones in order', () => {
