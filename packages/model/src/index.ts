@@ -155,6 +155,7 @@ export {
   siblingsOf,
 } from './schema/groups/node-group.ts'
 export { type JsonValue as Json, jsonTerm as erlangTermOfJson, parseJson } from './schema/json-value.ts'
+export * from './schema/link-suspension.ts'
 export * from './schema/metadata-event.ts'
 export * from './schema/names.ts'
 export * from './schema/parameters.ts'

@@ -9,6 +9,7 @@ import { followsOldRule } from '../formats/old-rules.ts'
 import type { VhostTopology } from '../routing/topology.ts'
 import type { ClearParameter, SetParameter } from '../schema/command.ts'
 import type { DomainError } from '../schema/domain-error.ts'
+import { suspensionPlace } from '../schema/link-suspension.ts'
 import {
   COMMIT_QUEUE,
   EVENT_EXCHANGE,
@@ -74,6 +75,9 @@ export function decideClearParameter(state: MetadataState, command: ClearParamet
     // No shovel has an id until every node knows this rule.
     const id = known.component === SHOVEL && state.parameters.get(parameterKey({ ...known, component: SHOVEL_ID }))
     if (id) target.removeParameter(id)
+    // SUSPEND-2. No link has a suspension until every node knows this rule.
+    const suspension = state.parameters.get(parameterKey(suspensionPlace(known)))
+    if (suspension !== undefined) target.removeParameter(suspension)
     removeBrokerExchange(target, known.component, known.vhost as VhostName)
   })
 }

@@ -27,6 +27,12 @@ export const DEFAULT_QUEUE_TYPE = 'default-queue-type'
 /** Per vhost: the dynamic shovels. */
 export const SHOVEL = 'shovel'
 
+/** Per vhost: the federation upstreams. */
+export const UPSTREAM = 'federation-upstream'
+
+/** Global, under `host:port`: an address of a broker that a migration has replaced. It is neither listed nor exported. */
+export const RETIRED_BROKER = 'retired-broker'
+
 /** Under a shovel's name: its count for `src-delete-after`, until the shovel changes. It is neither listed nor exported. */
 export const SHOVEL_PROGRESS = 'shovel-progress'
 /** Under a shovel's name: the random part of the name of its queue on another broker. It is neither listed nor exported. */

@@ -3,7 +3,7 @@
  * flag of a release stands for many subjects. A command, queue argument, policy key or exchange type that is only
  * refused without its flag needs no row: its own declaration names the flag.
  */
-import type { FeatureFlag } from '../schema/feature-flags.ts'
+import { type FeatureFlag, WARREN_0_9 } from '../schema/feature-flags.ts'
 
 interface CapabilityRow {
   readonly flag: FeatureFlag
@@ -12,7 +12,12 @@ interface CapabilityRow {
 }
 
 /** A release's rows are deleted when its flag becomes required. Those that decide a command move to formats/old-rules.ts. */
-const CAPABILITIES = {} as const satisfies Record<string, CapabilityRow>
+const CAPABILITIES = {
+  suspendedLinks: {
+    flag: WARREN_0_9,
+    without: "An import does not store the remote shovels and upstreams of another cluster's export.",
+  },
+} as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES
 
