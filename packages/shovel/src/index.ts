@@ -9,6 +9,7 @@ export { FederationLinks, linkSubjectsOf, policiesWithoutUpstream } from './fede
 export type { FederationLinkStatus } from './federation/link-run.ts'
 export { UPSTREAM, UPSTREAM_SET, upstreamFaults, upstreamSetFaults } from './federation/upstream-parameter.ts'
 export { type Fault, fault, wrongValue } from './parameters/field-rules.ts'
+export { brokerKey, hasNewRemoteEnd, remoteAddressesOf } from './parameters/remote-ends.ts'
 export {
   type Declaration,
   isAmqp10,

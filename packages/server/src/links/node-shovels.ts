@@ -20,6 +20,7 @@ import {
   type ParameterRecord,
   SHOVEL_ID,
   SUSPENDED_LINKS,
+  SUSPENSION_COMPONENTS,
 } from '@warren/model'
 import { COMPONENTS } from '@warren/operations'
 import { NODE_CLOCK, NODE_RANDOM, NODE_TIMERS } from '@warren/platform'
@@ -40,6 +41,8 @@ import { openStaticProgress } from './static-progress.ts'
 const TOPOLOGY_MS = 200
 /** Without a metadata quorum, every shovel fails to store its progress every few seconds. */
 const WARNING_MS = 60_000
+/** A change of a parameter of these components can start or stop a link. */
+const FOLLOWED_COMPONENTS = new Set([...COMPONENTS, ...SUSPENSION_COMPONENTS, DETACHED_COPY, SHOVEL_ID])
 
 interface NodeShovelsOptions {
   readonly metadata: MetadataService
@@ -165,9 +168,7 @@ function isConcerned(event: MetadataEvent): boolean {
   switch (event.kind) {
     case 'parameterSet':
     case 'parameterCleared':
-      return (
-        COMPONENTS.includes(event.parameter.component) || [DETACHED_COPY, SHOVEL_ID].includes(event.parameter.component)
-      )
+      return FOLLOWED_COMPONENTS.has(event.parameter.component)
     case 'vhostDeleted':
     case 'policySet':
     case 'policyCleared':

@@ -9,6 +9,7 @@ import {
   type Metadata,
   type PolicyDefinition,
   type QueueRecord,
+  suspensionOf,
 } from '@warren/model'
 import { shownAddress } from '../addresses/broker-address.ts'
 import { hash } from '../parameters/hash.ts'
@@ -40,6 +41,8 @@ const UPSTREAM_KEYS = [UPSTREAM, UPSTREAM_PATTERN, UPSTREAM_SET]
 export class FederationLinks {
   readonly #options: FederationLinksOptions
   readonly #running = new Map<string, RunningLink>()
+  /** By id: the links of suspended upstreams that this node owns. */
+  #suspended = new Map<string, FederationLinkStatus>()
   #isOver = false
   /** Whether any policy has upstreams, so that declarations and bindings can affect links. */
   isNeeded = false
@@ -54,16 +57,24 @@ export class FederationLinks {
    * bindings).
    */
   follow(): void {
-    const { mayRun, metadata, self } = this.#options
+    const { mayRun, metadata, self, clock } = this.#options
     const wanted = new Map<string, LinkSubject>()
+    const suspended = new Map<string, FederationLinkStatus>()
     this.isNeeded = [...metadata().vhosts()].some(({ name }) => [...metadata().policies(name)].some(hasUpstreams))
     if (this.isNeeded && !this.#isOver && mayRun()) {
       const members = [...metadata().members()]
       for (const subject of linkSubjectsOf(metadata())) {
         const id = idOf(subject)
-        if (ownerOf(id, members) === self) wanted.set(id, subject)
+        if (ownerOf(id, members) !== self) continue
+        const upstream = { component: UPSTREAM, vhost: subject.vhost, name: subject.upstream.name }
+        if (suspensionOf(metadata(), upstream) === undefined) wanted.set(id, subject)
+        else {
+          const sinceMs = this.#suspended.get(id)?.sinceMs ?? clock.wallMs()
+          suspended.set(id, { ...subjectFields(id, subject), state: 'suspended', reason: null, sinceMs })
+        }
       }
     }
+    this.#suspended = suspended
     for (const [id, { wish, link }] of this.#running) {
       const subject = wanted.get(id)
       if (subject !== undefined && JSON.stringify(subject) === wish) continue
@@ -79,24 +90,18 @@ export class FederationLinks {
   }
 
   list(): readonly FederationLinkStatus[] {
-    return Array.from(this.#running, ([id, { subject, link }]) => {
-      const { kind, vhost, name, upstream } = subject
+    const running = Array.from(this.#running, ([id, { subject, link }]): FederationLinkStatus => {
       const { life } = link
       return {
-        id,
-        kind,
-        vhost,
-        name,
-        upstream: upstream.name,
-        upstreamName: upstreamNameOf(subject),
-        consumerTag: upstream.consumerTag,
+        ...subjectFields(id, subject),
         sinceMs: link.sinceMs,
         state: life.kind === 'terminated' ? 'error' : life.kind,
         reason: life.kind === 'terminated' ? life.reason : null,
-        uri: life.kind === 'running' ? life.facts : shownAddress(upstream.addresses[0] ?? ''),
+        ...(life.kind === 'running' ? { uri: life.facts } : {}),
         ...(life.kind === 'running' && link.run !== undefined ? { traffic: link.run.traffic } : {}),
       }
     })
+    return [...running, ...this.#suspended.values()]
   }
 
   /** Returns false if the link does not run on this node. */
@@ -133,6 +138,13 @@ export class FederationLinks {
       },
     })
   }
+}
+
+function subjectFields(id: string, subject: LinkSubject) {
+  const { kind, vhost, name, upstream } = subject
+  const { consumerTag, addresses } = upstream
+  const uri = shownAddress(addresses[0] ?? '')
+  return { id, kind, vhost, name, upstream: upstream.name, upstreamName: upstreamNameOf(subject), consumerTag, uri }
 }
 
 function idOf({ kind, vhost, name, upstream }: LinkSubject): string {

@@ -31,7 +31,7 @@ export type FederationLinkStatus = {
   readonly upstream: string
   readonly upstreamName: string
   readonly consumerTag: string
-  readonly state: 'starting' | 'running' | 'error'
+  readonly state: 'starting' | 'running' | 'error' | 'suspended'
   readonly reason: string | null
   readonly sinceMs: number
   /** Without credentials. */

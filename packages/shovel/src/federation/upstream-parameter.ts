@@ -1,5 +1,5 @@
 /** Validates and reads federation upstreams and upstream sets (RabbitMQ: Federation Plugin). */
-import { compilePattern, type Json } from '@warren/model'
+import { compilePattern, type Json, UPSTREAM } from '@warren/model'
 import {
   type Check,
   type Fault,
@@ -16,7 +16,7 @@ import {
 } from '../parameters/field-rules.ts'
 import { ACK_MODES, type AckMode, addressesOf } from '../parameters/shovel-parameter.ts'
 
-export const UPSTREAM = 'federation-upstream'
+export { UPSTREAM }
 export const UPSTREAM_SET = 'federation-upstream-set'
 /** A policy key only; there is no such parameter. */
 export const UPSTREAM_PATTERN = 'federation-upstream-pattern'

@@ -113,9 +113,7 @@ export class Shovel {
   }
 
   get status(): ShovelStatus {
-    const { source: from, destination: to } = this.#settings
     const { life, run, sinceMs } = this.#life
-    const { origin } = from
     const { confirmed, nacked, open } = this.#owner.tally
     const ends = life.kind === 'running' ? life.facts : undefined
     return {
@@ -130,14 +128,7 @@ export class Shovel {
       traffic: { confirmed, nacked, unconfirmed: open },
       source: ends?.source ?? null,
       destination: ends?.destination ?? null,
-      ...(origin.kind === 'address' ? { sourceAddress: origin.address } : {}),
-      ...(to.amqp10 === undefined ? {} : { destinationAddress: to.amqp10.address }),
-      sourceQueue: origin.kind === 'queue' ? origin.queue : null,
-      sourceExchange: origin.kind === 'exchange' ? origin.exchange : null,
-      sourceExchangeKey: origin.kind === 'exchange' ? origin.routingKey : null,
-      destinationQueue: to.queue ?? null,
-      destinationExchange: to.queue === undefined ? (to.exchange ?? null) : null,
-      destinationExchangeKey: to.queue === undefined ? (to.routingKey ?? null) : null,
+      ...routeOf(this.#settings),
     }
   }
 
@@ -180,11 +171,30 @@ export class Shovel {
   }
 }
 
+/** The status of a shovel that this node would run if it were not suspended. */
+export function suspendedStatus(identity: ShovelIdentity, settings: ShovelSettings, sinceMs: number): ShovelStatus {
+  const idle = { reason: null, isBlocked: false, source: null, destination: null }
+  return { ...identity, state: 'suspended', sinceMs, ...idle, ...routeOf(settings) }
+}
+
+function routeOf({ source: { origin }, destination: to }: ShovelSettings) {
+  return {
+    ...(origin.kind === 'address' ? { sourceAddress: origin.address } : {}),
+    ...(to.amqp10 === undefined ? {} : { destinationAddress: to.amqp10.address }),
+    sourceQueue: origin.kind === 'queue' ? origin.queue : null,
+    sourceExchange: origin.kind === 'exchange' ? origin.exchange : null,
+    sourceExchangeKey: origin.kind === 'exchange' ? origin.routingKey : null,
+    destinationQueue: to.queue ?? null,
+    destinationExchange: to.queue === undefined ? (to.exchange ?? null) : null,
+    destinationExchangeKey: to.queue === undefined ? (to.routingKey ?? null) : null,
+  }
+}
+
 /** The status of a shovel on this node. It is JSON, because other nodes ask for it. */
 export type ShovelStatus = {
   readonly vhost: string
   readonly name: string
-  readonly state: 'starting' | 'running' | 'terminated'
+  readonly state: 'starting' | 'running' | 'terminated' | 'suspended'
   /** When the state last changed, in milliseconds since 1970. */
   readonly sinceMs: number
   /** Why the shovel is not running. */
@@ -203,6 +213,8 @@ export type ShovelStatus = {
   /** The addresses without credentials, while the shovel runs. */
   readonly source: string | null
   readonly destination: string | null
+  /** Only for a static shovel, whose addresses are not in the metadata: the other brokers, as `host:port`. */
+  readonly brokers?: readonly string[]
   /** Only for an end with the protocol `amqp10`. */
   readonly sourceAddress?: string
   readonly destinationAddress?: string

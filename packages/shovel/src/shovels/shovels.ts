@@ -3,16 +3,25 @@
  * metadata, so each dynamic shovel has one owner. When the owner is declared down, another node takes over.
  */
 import type { NodeId, QueueName, VhostName } from '@warren/kernel'
-import { isStream, type Json, type Metadata, type ParameterRecord, SHOVEL, SHOVEL_ID } from '@warren/model'
+import {
+  isStream,
+  type Json,
+  type Metadata,
+  type ParameterRecord,
+  SHOVEL,
+  SHOVEL_ID,
+  suspensionOf,
+} from '@warren/model'
 import { isInnerAddress } from '../addresses/broker-address.ts'
 import { BacklogRemovals } from '../backlog/backlog-removals.ts'
 import { backlogOf, lacksId, type ShovelIdentity, storedBacklogOf } from '../backlog/shovel-backlog.ts'
 import { type BodySample, Tally } from '../carrying/tally.ts'
 import { isObject } from '../parameters/field-rules.ts'
+import { brokerKey, remoteAddressesOfShovel } from '../parameters/remote-ends.ts'
 import { NO_VHOST, readShovel, type ShovelSettings, type StaticShovel } from '../parameters/shovel-parameter.ts'
 import { ownerOf } from './owner-of.ts'
 import type { LinkParts } from './recurring-run.ts'
-import { Shovel, type ShovelStatus } from './shovel.ts'
+import { Shovel, type ShovelStatus, suspendedStatus } from './shovel.ts'
 import type { WantedBacklog } from './shovel-ends.ts'
 import {
   type Definition,
@@ -56,6 +65,8 @@ interface RunningShovel {
 export class Shovels {
   readonly #options: ShovelsOptions
   readonly #running = new Map<string, RunningShovel>()
+  /** The suspended shovels that this node owns. */
+  #suspended = new Map<string, ShovelStatus>()
   /** By name. A static shovel that has reached its `delete_after` is in neither of these. */
   readonly #staticWanted: Map<string, StaticShovel>
   readonly #staticRunning = new Map<string, Shovel>()
@@ -84,6 +95,7 @@ export class Shovels {
     const { self, metadata, mayRun } = this.#options
     const wanted = new Map<string, ParameterRecord>()
     const defined = new Map<string, ParameterRecord>()
+    const suspended = new Map<string, ParameterRecord>()
     const members = [...metadata().members()]
     const isOff = this.#isOver || !mayRun()
     this.#followStatic(isOff)
@@ -91,8 +103,11 @@ export class Shovels {
       if (parameter.component !== SHOVEL) continue
       const key = keyOf(parameter.vhost, parameter.name)
       defined.set(key, parameter)
-      if (!isOff && ownerOf(key, members) === self) wanted.set(key, parameter)
+      if (isOff || ownerOf(key, members) !== self) continue
+      if (suspensionOf(metadata(), parameter) === undefined) wanted.set(key, parameter)
+      else suspended.set(key, parameter)
     }
+    this.#followSuspended(suspended)
     this.#tallies.keep((vhost, name) => defined.has(keyOf(vhost, name)))
     if (!this.#isOver) this.#removals.follow(defined)
     const stopped = new Map<string, RunningShovel>()
@@ -106,8 +121,13 @@ export class Shovels {
   }
 
   list(): readonly ShovelStatus[] {
-    const dynamic = Array.from(this.#running.values(), ({ shovel }) => shovel)
-    return [...this.#staticRunning.values(), ...dynamic].map(({ status }) => status)
+    const fixed = Array.from(this.#staticRunning, ([name, { status }]) => {
+      const settings = this.#staticWanted.get(name)?.settings
+      const brokers = settings === undefined ? [] : remoteAddressesOfShovel(settings).map(brokerKey)
+      return brokers.length === 0 ? status : { ...status, brokers }
+    })
+    const dynamic = Array.from(this.#running.values(), ({ shovel }) => shovel.status)
+    return [...fixed, ...dynamic, ...this.#suspended.values()]
   }
 
   /** The counts of the defined shovels that run or have run on this node. */
@@ -126,6 +146,16 @@ export class Shovels {
     this.#isOver = true
     this.#removals.stop()
     this.follow()
+  }
+
+  #followSuspended(shovels: ReadonlyMap<string, ParameterRecord>): void {
+    const before = this.#suspended
+    this.#suspended = new Map()
+    for (const [key, { vhost, name, value }] of shovels) {
+      const given = JSON.parse(value) as Json // Validated when the parameter was set.
+      const sinceMs = before.get(key)?.sinceMs ?? this.#options.clock.wallMs()
+      if (isObject(given)) this.#suspended.set(key, suspendedStatus({ vhost, name }, readShovel(given), sinceMs))
+    }
   }
 
   #followStatic(isOff: boolean): void {
