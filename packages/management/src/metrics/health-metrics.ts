@@ -27,8 +27,8 @@ import {
 import { familyLines, type Labels, labelText, type Sample } from './exposition.ts'
 import { failureDomainLines } from './failure-domain-metrics.ts'
 
-const SHOVEL_STATES = ['starting', 'running', 'blocked', 'terminated'] as const
-const LINK_STATES = ['starting', 'running', 'error'] as const
+const SHOVEL_STATES = ['starting', 'running', 'blocked', 'terminated', 'suspended'] as const
+const LINK_STATES = ['starting', 'running', 'error', 'suspended'] as const
 const PARTS = ['disk', 'cpu', 'link'] as const
 const LEVELS = { healthy: 0, slow: 1, hung: 2 }
 

@@ -3,7 +3,7 @@ import type { DefinitionsPart, DefinitionsTarget } from '@warren/backup'
 import { fail, ok, type QueueName, stringifyJson, type VhostName } from '@warren/kernel'
 import { type Json, listedNodes, type Metadata, type PolicyDefinition, policyOrigin, VHOST_LIMITS } from '@warren/model'
 import { OPERATOR_POLICY, PRODUCT_NAME, parseDefinitions } from '../definitions/definition-document.ts'
-import { definitionSections } from '../definitions/export-definitions.ts'
+import { exportedSections } from '../definitions/export-definitions.ts'
 import { applyFiles } from '../definitions/import-definitions.ts'
 import { ImportTrial } from '../definitions/import-trial.ts'
 import { prepareImport } from '../definitions/prepare-import.ts'
@@ -18,7 +18,7 @@ export const CLUSTER_SECTIONS: readonly string[] = ['users', 'permissions', 'top
 
 /** The objects are those of this call; they are turned into text as the result is read. */
 export function definitionParts(metadata: Metadata, selection: BackupSelection): Iterable<DefinitionsPart> {
-  const sections = definitionSections(metadata)
+  const sections = exportedSections(metadata)
   return (function* () {
     for (const { name, items } of sections) {
       const parts = { early: [] as string[], late: [] as string[] }

@@ -63,6 +63,7 @@ import {
   textField,
   vhostField,
 } from './definition-fields.ts'
+import { linkCommands } from './imported-links.ts'
 import { userTagWarning } from './unknown-fields.ts'
 
 export interface DefinitionCommands {
@@ -228,7 +229,7 @@ function parameterCommands(context: ImportContext, item: JsonObject): readonly C
   const name = textField(item, 'name')
   const command = componentCommand(context.place.app.metadata, { component, vhost, name, value })
   if (!command.ok) throw new InvalidDefinition(command.error.text)
-  return [command.value]
+  return linkCommands(context, item, command.value)
 }
 
 function globalParameterCommands(_context: ImportContext, item: JsonObject): readonly Command[] {

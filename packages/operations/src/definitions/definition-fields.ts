@@ -107,6 +107,12 @@ export interface ImportOptions {
   readonly isCopy?: boolean
   /** The file names a release of RabbitMQ, which stores any base64 text as a password hash. */
   readonly isFromRabbitmq?: boolean
+  /** The file says that RabbitMQ or Warren has exported it. */
+  readonly isExport?: boolean
+  /** An operator has requested the import, which is not a part of a start, a restore or a migration. */
+  readonly isByOperator?: boolean
+  /** An operator imports a file that gives the cluster another name. */
+  readonly renamesCluster?: boolean
   /** The file names a release of RabbitMQ or Warren whose quorum queues have no strict priorities. */
   readonly predatesStrictPriorities?: boolean
   /** Returns the reason if the entry point forbids the command. A command that would change nothing is not refused. */

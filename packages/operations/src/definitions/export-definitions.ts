@@ -31,6 +31,7 @@ import { defineAction, refusal } from '../registry/action.ts'
 import { type JsonObject, VHOST } from '../registry/fields.ts'
 import { type VhostFacts, vhostFacts } from '../vhosts/vhost-settings.ts'
 import { OPERATOR_POLICY, PRODUCT_NAME } from './definition-document.ts'
+import { withLinkState } from './imported-links.ts'
 
 /** The components whose parameters are listed and exported. */
 export const LISTED_COMPONENTS: ReadonlySet<string> = new Set([VHOST_LIMITS, ...COMPONENTS])
@@ -64,7 +65,7 @@ function* definitionDocument(
   // An import recognises by `product_name` that the policies are not RabbitMQ's, unless they state an origin.
   const origin = { rabbitmq_version: release, product_name: PRODUCT_NAME, product_version: version }
   yield JSON.stringify({ rabbit_version: release, ...origin }).slice(0, -1)
-  for (const { name, items } of definitionSections(metadata, vhost)) {
+  for (const { name, items } of exportedSections(metadata, vhost)) {
     let separator = `,"${name}":[`
     for (const item of items) {
       yield separator + stringifyJson(item)
@@ -73,6 +74,14 @@ function* definitionDocument(
     yield separator === ',' ? ']' : `${separator}]`
   }
   yield '}'
+}
+
+/** The sections of an export or a backup, in which a link also has its origin and its suspension. */
+export function exportedSections(metadata: Metadata, vhost?: VhostName): readonly DefinitionSection[] {
+  return definitionSections(metadata, vhost).map(({ name, items }) => ({
+    name,
+    items: name === 'parameters' ? Array.from(items, (item) => withLinkState(metadata, item)) : items,
+  }))
 }
 
 export function definitionSections(metadata: Metadata, vhost?: VhostName): readonly DefinitionSection[] {

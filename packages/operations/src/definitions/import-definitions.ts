@@ -29,6 +29,7 @@ import {
   type SectionCounts,
 } from './import-error.ts'
 import { type PreparedFile, tryImport } from './import-trial.ts'
+import { RESUME_COMMAND } from './imported-links.ts'
 import { PACKED_PREFIX, unpackFiles } from './packed-files.ts'
 
 export type { DefinitionsFile, ImportOptions, ImportPlace }
@@ -108,6 +109,7 @@ function changesText(changed: SectionCounts, vhost: VhostName | undefined): stri
 
 export function optionsOf(context: ActionContext, vhost: VhostName | undefined): ImportOptions {
   return {
+    isByOperator: true,
     ...(vhost === undefined ? {} : { vhost }),
     ...(context.user === undefined ? {} : { user: context.user.principal.name }),
     ...importRefusalsOf(context),
@@ -188,7 +190,10 @@ function* batchesOf({ node }: ImportPlace, { sections }: PreparedFile) {
   }
 }
 
-export function abridged(warnings: readonly string[]): readonly string[] {
+/** The first warning about a suspended link comes first, so that no limit hides the command that starts the links. */
+export function abridged(given: readonly string[]): readonly string[] {
+  const at = given.findIndex((warning) => warning.includes(RESUME_COMMAND))
+  const warnings = at <= 0 ? given : [...given.slice(at, at + 1), ...given.toSpliced(at, 1)]
   const omitted = warnings.length - WARNINGS_MAX
   return omitted <= 0 ? warnings : [...warnings.slice(0, WARNINGS_MAX), `${omitted} more warnings are not shown`]
 }

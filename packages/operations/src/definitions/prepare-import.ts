@@ -79,8 +79,11 @@ export function prepareImport(
     sections.set('global_parameters', sectionOf(document, 'global_parameters').map(withValue))
   }
   const isCopy = options.isCopy === true || document['product_name'] === PRODUCT_NAME
+  const isOtherName = ({ name, value }: JsonObject) => name === 'cluster_name' && value !== metadata.clusterName
   const origin = {
     isCopy,
+    isExport: version !== undefined || document['product_name'] === PRODUCT_NAME,
+    renamesCluster: options.isByOperator === true && sectionOf(document, 'global_parameters').some(isOtherName),
     isFromRabbitmq: version !== undefined,
     predatesStrictPriorities: predatesStrictPriorities(document),
   }

@@ -18,7 +18,7 @@ const FIELDS: { readonly [section in Section]: readonly string[] } = {
   vhosts: ['name', 'metadata', ...VHOST_SETTINGS, 'limits'],
   permissions: ['user', 'vhost', ...GRANT],
   topic_permissions: ['user', 'vhost', 'exchange', 'write', 'read'],
-  parameters: ['vhost', 'component', 'name', 'value', 'origin'],
+  parameters: ['vhost', 'component', 'name', 'value', 'origin', 'suspended'],
   global_parameters: ['name', 'value'],
   policies: ['vhost', 'name', ...RULE, 'origin'],
   queues: [...DECLARATION, 'former', 'default_priorities'],

@@ -27,7 +27,7 @@ import {
   findingOf,
   worstFirst,
 } from './finding.ts'
-import { upstreamFindings } from './link-findings.ts'
+import { linkParameterFindings, upstreamFindings } from './link-findings.ts'
 import {
   busyFindings,
   certificateFindings,
@@ -147,7 +147,9 @@ export async function clusterFindings(
     ...(isWhole ? await ofCluster(place) : []),
     ...replicas.found,
     ...fromNodes,
-    ...upstreamFindings(place.app.metadata).filter(({ object }) => 'vhost' in object && seesObject(object, sees)),
+    ...[...upstreamFindings(place.app.metadata), ...(isWhole ? linkParameterFindings(place.app.metadata) : [])].filter(
+      ({ object }) => 'vhost' in object && seesObject(object, sees),
+    ),
     ...replicas.ofPolicies,
   ])
   const byMuted = Map.groupBy(found, mutedTest(place.app.metadata))

@@ -6,7 +6,11 @@ export type Severity = 'error' | 'warning' | 'info'
 
 type FindingObject =
   /** A `link` is a federation link, and has the name of its exchange or queue. A `vhost` has its name in both fields. */
-  | { readonly kind: 'queue' | 'shovel' | 'link' | 'policy' | 'vhost'; readonly vhost: string; readonly name: string }
+  | {
+      readonly kind: 'queue' | 'shovel' | 'link' | 'upstream' | 'policy' | 'vhost'
+      readonly vhost: string
+      readonly name: string
+    }
   | { readonly kind: 'node' | 'cluster'; readonly name: string }
 
 type FindingDetails = {
@@ -40,6 +44,8 @@ export const CLUSTER_FINDINGS = {
   paused: 'warning',
   policy_discards_messages: 'warning',
   upstream_missing: 'warning',
+  link_suspended: 'warning',
+  link_to_retired_broker: 'warning',
   standby_lagging: 'warning',
   standby_incomplete: 'warning',
   switchover_stuck: 'warning',

@@ -10,7 +10,7 @@ import type { Members } from '../queues/queue-view.ts'
 import { membersOf } from '../registry/run-action.ts'
 import { checkExpirySources } from './expiry-sources.ts'
 import { CLUSTER_FINDINGS, type Finding, type FindingType, findingOf, NODE_FINDINGS, type Severity } from './finding.ts'
-import { upstreamFindings } from './link-findings.ts'
+import { linkParameterFindings, upstreamFindings } from './link-findings.ts'
 import {
   busyFindings,
   certificateFindings,
@@ -96,6 +96,7 @@ export async function healthReport(place: Place): Promise<HealthReport> {
 async function surveyQueues(metadata: Metadata, members: Members, isMuted: MutedTest): Promise<QueueSurvey> {
   const tally = new FindingTally(isMuted)
   tally.add(upstreamFindings(metadata))
+  tally.add(linkParameterFindings(metadata))
   const counts = { states: { running: 0, minority: 0, down: 0 }, atRisk: 0, replicasInSync: 0, replicasWanted: 0 }
   await eachQueue(metadata, (record) => {
     counts.states[availabilityOf(record, members)] += 1

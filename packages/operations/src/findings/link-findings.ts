@@ -1,8 +1,11 @@
 /** The findings about shovels, federation links and federation policies. */
-import type { Metadata } from '@warren/model'
+import { type Metadata, SHOVEL, suspensionOf } from '@warren/model'
 import { policiesWithoutUpstream } from '@warren/shovel'
+import { RESUME_COMMAND } from '../definitions/imported-links.ts'
 import type { Place } from '../node/node-control.ts'
 import { linkBlockage, shovelBlockage } from '../shovels/blockage.ts'
+import { linksIn } from '../shovels/resume-links.ts'
+import { firstRetired, retiredBrokerOf } from '../shovels/retired-brokers.ts'
 import { type Finding, findingOf } from './finding.ts'
 
 /** This node's shovels that have failed, or that cannot deliver. */
@@ -34,6 +37,32 @@ export function linkFindings({ app, node }: Place): readonly Finding[] {
     const { kind, vhost, name, upstream } = link
     const facts = { type: kind, upstream, state, reason, node: node.name }
     return findingOf('link_down', { kind: 'link', vhost, name }, facts, sinceMs)
+  })
+}
+
+/** The dynamic shovels and the upstreams that an import has suspended, or that connect to a retired broker. */
+export function linkParameterFindings(metadata: Metadata): readonly Finding[] {
+  return linksIn(metadata).flatMap((link) => {
+    const object = {
+      kind: link.component === SHOVEL ? 'shovel' : 'upstream',
+      vhost: link.vhost,
+      name: link.name,
+    } as const
+    const broker = retiredBrokerOf(metadata, link)
+    const isSuspended = suspensionOf(metadata, link) === 'import'
+    return [
+      ...(isSuspended ? [findingOf('link_suspended', object, { command: RESUME_COMMAND })] : []),
+      ...(broker === undefined ? [] : [findingOf('link_to_retired_broker', object, { broker })]),
+    ]
+  })
+}
+
+/** This node's static shovels that connect to a retired broker. */
+export function staticShovelFindings({ app, node }: Place): readonly Finding[] {
+  return app.shovels.list().flatMap(({ vhost, name, brokers = [] }) => {
+    const broker = firstRetired(app.metadata, brokers)
+    if (broker === undefined) return []
+    return findingOf('link_to_retired_broker', { kind: 'shovel', vhost, name }, { broker, node: node.name })
   })
 }
 

@@ -17,7 +17,7 @@ import type { LeaderQueueState, NodeSnapshot } from '../node/node-reports.ts'
 import { nodesNearAlarm, pausingNodes } from '../replicas/paused-copies.ts'
 import { discardFindings } from './discard-findings.ts'
 import { type Finding, findingOf } from './finding.ts'
-import { linkFindings, shovelFindings, shovelQueueFindings } from './link-findings.ts'
+import { linkFindings, shovelFindings, shovelQueueFindings, staticShovelFindings } from './link-findings.ts'
 import { nackFindings } from './nack-findings.ts'
 import { flowProblems, type QueueContext, streamDamageFinding } from './queue-findings.ts'
 import { waitingFindings } from './waiting-findings.ts'
@@ -64,6 +64,7 @@ export function serviceFindings({ app, node }: Place): readonly Finding[] {
     ...waitingFindings({ app, node }),
     ...shovelFindings({ app, node }),
     ...shovelQueueFindings({ app, node }),
+    ...staticShovelFindings({ app, node }),
     ...linkFindings({ app, node }),
   ]
 }

@@ -8,6 +8,7 @@ import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
 import { proposeAll } from '../registry/run-action.ts'
 import { listFederationLinks, listShovels } from '../shovels/cluster-shovels.ts'
+import { linksIn } from '../shovels/resume-links.ts'
 import { seesObject } from './diagnosis.ts'
 import { type FindingType, findingCode } from './finding.ts'
 import { muteName, mutesIn } from './mutes.ts'
@@ -53,6 +54,8 @@ const MUTABLE_TYPES = [
   'shovel_queue_refused',
   'link_down',
   'upstream_missing',
+  'link_suspended',
+  'link_to_retired_broker',
   'standby_lagging',
   'standby_incomplete',
   'switchover_stuck',
@@ -63,7 +66,17 @@ const MUTABLE_TYPES = [
   'setting_differs',
 ] as const
 
-type MuteSubject = 'queue' | 'node' | 'zone' | 'site' | 'cluster' | 'setting' | 'policy' | 'shovel' | 'federation link'
+type MuteSubject =
+  | 'queue'
+  | 'node'
+  | 'zone'
+  | 'site'
+  | 'cluster'
+  | 'setting'
+  | 'policy'
+  | 'shovel'
+  | 'federation link'
+  | 'shovel or upstream'
 
 /** The other mutable findings are about queues. */
 const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
@@ -71,6 +84,8 @@ const MUTE_SUBJECTS: Partial<Record<FindingType, MuteSubject>> = {
   shovel_queue_refused: 'shovel',
   link_down: 'federation link',
   upstream_missing: 'policy',
+  link_suspended: 'shovel or upstream',
+  link_to_retired_broker: 'shovel or upstream',
   node_down: 'node',
   node_degraded: 'node',
   sync_paused: 'node',
@@ -122,7 +137,7 @@ export const muteFinding = defineAction({
     const code = findingCode(type)
     const subject = MUTE_SUBJECTS[type] ?? 'queue'
     const isForTenants = subject === 'queue' || subject === 'policy'
-    const hasVhost = isForTenants || subject === 'shovel' || subject === 'federation link'
+    const hasVhost = isForTenants || ['shovel', 'federation link', 'shovel or upstream'].includes(subject)
     const seesSubject = user === undefined || isForTenants || user.isMonitor
     const isVisible = seesSubject && (!hasVhost || seesObject({ vhost }, (one) => user?.seesVhost(one) ?? true))
     const object = await objectNamed(context, subject, { vhost, name })
@@ -183,6 +198,10 @@ async function objectNamed(
     return place.node.snapshot().differingSettings.some(({ setting }) => setting === name) ? { name } : undefined
   if (subject === 'zone')
     return [...metadata.members()].some(({ zone, machine }) => (zone ?? machine) === name) ? { name } : undefined
-  const running = subject === 'shovel' ? await listShovels(place) : await listFederationLinks(place)
+  if (subject === 'shovel or upstream') {
+    const stored = linksIn(metadata).find((link) => link.vhost === vhost && link.name === name)
+    if (stored !== undefined) return stored
+  }
+  const running = subject === 'federation link' ? await listFederationLinks(place) : await listShovels(place)
   return running.find((one) => one.vhost === vhost && one.name === name)
 }

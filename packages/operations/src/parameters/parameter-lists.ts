@@ -10,6 +10,7 @@ import {
   policyDefinitionText,
   SHOVEL_ID,
   SHOVEL_PROGRESS,
+  SUSPENSION_COMPONENTS,
   TRACING,
   VHOST_DESCRIPTION,
   VHOST_LIMITS,
@@ -103,6 +104,7 @@ const HIDDEN_COMPONENTS: ReadonlySet<string> = new Set([
   VHOST_PROTECTION,
   SHOVEL_ID,
   SHOVEL_PROGRESS,
+  ...SUSPENSION_COMPONENTS,
 ])
 
 export const listParameters = defineAction({

@@ -2,14 +2,14 @@
 
 import type { VhostName } from '@warren/kernel'
 import { ok } from '@warren/kernel'
-import { SUSPENDED_LINKS } from '@warren/model'
+import { suspensionOf } from '@warren/model'
 import { type FederationLinkStatus, NO_VHOST, SHOVEL, type ShovelStatus } from '@warren/shovel'
 import { z } from 'zod'
 import { visibleEffects } from '../effects/command-effects.ts'
 import { shovelStopEffects, shovelsOnNode } from '../effects/shovel-effects.ts'
 import { nodeFields } from '../node/group-view.ts'
 import type { Place } from '../node/node-control.ts'
-import { type ActionContext, defineAction, refusal, seesVhost } from '../registry/action.ts'
+import { type ActionContext, defineAction, type Outcome, refusal, seesVhost } from '../registry/action.ts'
 import { combinedEffects } from '../registry/effects.ts'
 import { MONITORING } from '../registry/entry-points.ts'
 import { VHOST } from '../registry/fields.ts'
@@ -121,12 +121,14 @@ export const restartShovel = defineAction({
   destroys: true,
   permission: { tag: 'policymaker' },
   async run(place, shovel) {
+    if (suspensionOf(place.app.metadata, { component: SHOVEL, ...shovel }) !== undefined) return suspended('shovel')
     const { answers } = await runOnAllNodes(place, restartShovelOnNode, shovel)
     return answers.some(({ value }) => value) ? ok(null) : refusal('missing', noShovelText(place, shovel.vhost))
   },
   async dryRun(context, { vhost, name }) {
     const shovel = context.app.metadata.parameter({ component: SHOVEL, vhost: vhost as VhostName, name }) // Only looked up.
     if (shovel === undefined) return refusal('missing', noShovelText(context, vhost))
+    if (suspensionOf(context.app.metadata, shovel) !== undefined) return suspended('shovel')
     return ok(visibleEffects(context, combinedEffects(await shovelStopEffects(context, [shovel]))))
   },
   commands: [
@@ -140,24 +142,9 @@ export const restartShovel = defineAction({
   ],
 })
 
-export const resumeLinks = defineAction({
-  name: 'resumeLinks',
-  summary: 'Start the shovels and federation links of a detached copy',
-  destroys: false,
-  permission: { tag: 'administrator' },
-  async run({ app }) {
-    if (app.metadata.parameter(SUSPENDED_LINKS) === undefined) return ok(null)
-    return app.propose({ kind: 'clearParameter', ...SUSPENDED_LINKS })
-  },
-  commands: [
-    {
-      name: 'resume_links',
-      section: 'Operations',
-      summary: 'Starts the shovels, federation links and migration that detach_copy has stopped',
-      banner: 'Resuming shovels and federation links ...',
-    },
-  ],
-})
+function suspended(kind: 'shovel' | 'upstream'): Outcome<never> {
+  return refusal('rejected', `the ${kind} is suspended: start it with 'ctl resume_link'`)
+}
 
 /** RabbitMQ's text. */
 export function noShovelText({ node }: Place, vhost: string): string {
@@ -173,8 +160,9 @@ export const restartFederationLink = defineAction({
   permission: { tag: 'policymaker' },
   async run(place, { id, vhost }) {
     const absent = refusal('missing', 'Link with the given ID was not found')
-    const isInVhost = (link: ListedLink) => link.id === id && link.vhost === vhost
-    if (vhost !== undefined && !(await listFederationLinks(place)).some(isInVhost)) return absent
+    const link = (await listFederationLinks(place)).find((one) => one.id === id)
+    if (vhost !== undefined && link?.vhost !== vhost) return absent
+    if (link?.state === 'suspended') return suspended('upstream')
     const { answers } = await runOnAllNodes(place, restartLinkOnNode, { id })
     return answers.some(({ value }) => value) ? ok(null) : absent
   },

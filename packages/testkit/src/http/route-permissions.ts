@@ -223,6 +223,8 @@ const BY_TAG: readonly Row[] = [
   ),
   ...rows('policymaker', true, 'POST /policy-preview/:vhost'),
   ...rows('policymaker', true, 'PUT /findings/mute'),
+  ...rows('policymaker', true, 'DELETE /suspended-links/:component/:vhost/:name'),
+  ...rows('administrator', true, 'DELETE /suspended-links'),
   ...rows(
     'administrator',
     false,

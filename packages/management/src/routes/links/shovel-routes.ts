@@ -81,7 +81,7 @@ function shovelJson(shovel: ListedShovel): ShovelJson {
     type,
     state,
   }
-  if (state === 'starting') return facts
+  if (state === 'starting' || state === 'suspended') return facts
   if (state === 'terminated')
     return { ...facts, reason: shovel.reason, ...(!shovel.willRetry && { will_retry: false }) }
   const ends = {

@@ -118,6 +118,15 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
     title: `the policy’s ${String(key)} “${String(value)}” selects no existing upstream`,
     advice: 'Nothing is federated. Correct the name, or add the upstream in the policy’s vhost.',
   }),
+  link_suspended: ({ command }) => ({
+    title: 'suspended by an import, because another cluster may run it',
+    advice: `Check its addresses. Once it has stopped there, start it with “${String(command)}”.`,
+  }),
+  link_to_retired_broker: ({ broker }) => ({
+    title: `connects to ${String(broker)}, which a migration has retired`,
+    advice:
+      'Change the address, or delete the link. An address without a host, such as amqp:///VHOST, means this cluster.',
+  }),
   publishes_nacked: ({ nacked, meaning, remedy }) => ({
     title: `publishes are being nacked (at least ${countText(nacked)} so far)`,
     advice: `${String(meaning)} ${String(remedy)}`,

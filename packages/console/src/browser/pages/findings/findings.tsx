@@ -186,7 +186,7 @@ function pathOf({ object }: Finding): readonly string[] {
   if (object.kind === 'vhost') return ['queues']
   if (object.kind === 'policy') return ['policies', object.vhost, object.name]
   if (object.kind === 'shovel') return object.vhost === '' ? ['shovels'] : ['shovels', object.vhost, object.name]
-  if (object.kind === 'link') return ['federation']
+  if (object.kind === 'link' || object.kind === 'upstream') return ['federation']
   return object.kind === 'node' ? ['nodes', object.name] : ['cluster']
 }
 

@@ -69,8 +69,16 @@ const ALL: readonly Column<FederationLink>[] = [
   { id: 'restart', title: '', cell: (link) => <Restart link={link} /> },
 ]
 
-function Restart({ link: { vhost, id, node } }: { readonly link: FederationLink }): JSX.Element | null {
+function Restart({
+  link: { vhost, id, node, status, upstream },
+}: {
+  readonly link: FederationLink
+}): JSX.Element | null {
   if (!isPolicymaker.value) return null
+  if (status === 'suspended') {
+    const suspension = apiPath('suspended-links', 'federation-upstream', vhost, upstream)
+    return <ActionButton label="Resume upstream" isSmall method="DELETE" path={suspension} />
+  }
   const path = apiPath('federation-links', 'vhost', vhost, id, node, 'restart')
   return <ActionButton label="Restart" isSmall method="DELETE" path={path} />
 }

@@ -82,7 +82,11 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
         above={['Shovels', hashOf(['shovels'])]}
         name={name}
         tags={shovel === undefined ? null : <ShovelState shovel={shovel} />}
-        actions={parameter === undefined ? null : <Actions vhost={vhost} name={name} />}
+        actions={
+          parameter === undefined ? null : (
+            <Actions vhost={vhost} name={name} isSuspended={shovel?.state === 'suspended'} />
+          )
+        }
       />
       <LoadState value={shovel} error={error} what={`shovel ${name}`} name={name} />
       {shovel === undefined ? null : (
@@ -118,6 +122,13 @@ export function ShovelPage({ vhost, name }: ObjectName): JSX.Element {
 }
 
 function ShovelProblem({ shovel }: { readonly shovel: Shovel }): JSX.Element | null {
+  if (shovel.state === 'suspended') {
+    return (
+      <Notice tone="fair" title="The shovel is suspended, because another cluster may run it.">
+        Check its addresses, and resume it once it has stopped there.
+      </Notice>
+    )
+  }
   if (problemOf(shovel) === '') return null
   const next =
     shovel.will_retry === false
@@ -152,16 +163,20 @@ function ShovelTraffic({ shovel }: { readonly shovel: Shovel }): JSX.Element | n
   )
 }
 
-function Actions({ vhost, name }: ObjectName): JSX.Element {
+function Actions({ vhost, name, isSuspended }: ObjectName & { readonly isSuspended: boolean }): JSX.Element {
   return (
     <>
       <FormLink form="change">Edit</FormLink>
-      <ActionButton
-        label="Restart"
-        method="DELETE"
-        path={apiPath('shovels', 'vhost', vhost, name, 'restart')}
-        effectsDialog={{ title: `Restart shovel ${name}?`, vhost, button: 'Restart shovel' }}
-      />
+      {isSuspended ? (
+        <ActionButton label="Resume" method="DELETE" path={apiPath('suspended-links', 'shovel', vhost, name)} />
+      ) : (
+        <ActionButton
+          label="Restart"
+          method="DELETE"
+          path={apiPath('shovels', 'vhost', vhost, name, 'restart')}
+          effectsDialog={{ title: `Restart shovel ${name}?`, vhost, button: 'Restart shovel' }}
+        />
+      )}
       <button type="button" class="danger" onClick={() => confirmDelete({ vhost, name })}>
         Delete
       </button>

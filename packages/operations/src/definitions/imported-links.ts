@@ -1,0 +1,92 @@
+/**
+ * Decides whether an imported shovel or federation upstream starts (decision 0165). A second copy of a link takes the
+ * first one's messages, and that of an upstream also deletes the first one's bindings.
+ *
+ * SUSPEND-3 A link to another broker is suspended if it comes from an export in which it belongs to another cluster or
+ * vhost, unless this cluster already has it. A repeated import therefore neither stops nor starts a link.
+ * SUSPEND-4 A link that must be suspended is not stored while an older node could run it.
+ */
+import { parseTrustedJson } from '@warren/kernel'
+import {
+  type Command,
+  flagFor,
+  hasCapability,
+  type Json,
+  LINK_COMPONENTS,
+  type Metadata,
+  type SetParameter,
+  suspendCommand,
+  suspensionOf,
+  UPSTREAM,
+} from '@warren/model'
+import { hasNewRemoteEnd, remoteAddressesOf } from '@warren/shovel'
+import { isJsonObject, type JsonObject } from '../registry/fields.ts'
+import { retiredBrokerOf } from '../shovels/retired-brokers.ts'
+import { flagField, type ImportContext, InvalidDefinition } from './definition-fields.ts'
+
+export const RESUME_COMMAND = 'ctl resume_links'
+
+/** An export is recognised as long as one of this many members remains. */
+const ORIGIN_NODES_MAX = 7
+
+/** Adds to an exported link the fields with which an import decides whether it starts. RabbitMQ ignores them. */
+export function withLinkState(metadata: Metadata, item: JsonObject): JsonObject {
+  const link = { component: String(item['component']), vhost: String(item['vhost']), name: String(item['name']) }
+  if (!LINK_COMPONENTS.includes(link.component)) return item
+  const isRemote = remoteAddressesOf(link.component, item['value'] ?? null).length > 0
+  const discMembers = [...metadata.allMembers()].filter(({ role }) => role === 'disc')
+  const nodes = discMembers.map(({ id }) => id).sort()
+  return {
+    ...item,
+    ...(isRemote && { origin: { nodes: nodes.slice(0, ORIGIN_NODES_MAX) } }),
+    ...(suspensionOf(metadata, link) !== undefined && { suspended: true }),
+  }
+}
+
+/** `setting` stores the parameter that `item` defines. */
+export function linkCommands(context: ImportContext, item: JsonObject, setting: SetParameter): readonly Command[] {
+  if (!LINK_COMPONENTS.includes(setting.component)) return [setting]
+  const { metadata } = context.place.app
+  const needsSuspension = isSuspendedInFile(context, item, setting) && isNew(context, setting)
+  const retired = retiredBrokerOf(metadata, setting)
+  if (retired !== undefined)
+    context.warn(`it connects to ${retired}, which a migration has retired: change its address`)
+
+  const stored = suspensionOf(metadata, setting)
+  if (stored === 'import') context.warn(`still suspended: start it with '${RESUME_COMMAND}'`)
+  if (stored !== undefined || !needsSuspension) return [setting]
+
+  if (!hasCapability(metadata.featureFlags, 'suspendedLinks')) {
+    const problem = `another cluster may run this link, and importing it suspended needs the feature flag ${flagFor('suspendedLinks')}. Enable the flag and import again, or add "suspended": false to start the link now`
+    if (context.isByOperator === true) throw new InvalidDefinition(problem)
+    context.warn(`skipped: ${problem}`) // An error would stop a node in the middle of an upgrade.
+    return []
+  }
+  context.warn(
+    `suspended, because another cluster may run it. Check its addresses. Once it has stopped there, start it with '${RESUME_COMMAND}'`,
+  )
+  return [suspendCommand(setting, 'import'), setting] // SUSPEND-1
+}
+
+function isSuspendedInFile(context: ImportContext, item: JsonObject, setting: SetParameter): boolean {
+  const isRemote = remoteAddressesOf(setting.component, parsedValue(setting)).length > 0
+  const isOwn = item['vhost'] === setting.vhost && namesMember(context.place.app.metadata, item['origin'])
+  return flagField(item, 'suspended', context.isExport === true && isRemote && !isOwn)
+}
+
+/** A cluster has no id, and its name is not unique. A member's id is random, and changes in a detached copy. */
+function namesMember(metadata: Metadata, origin: Json | undefined): boolean {
+  const nodes = isJsonObject(origin) ? origin['nodes'] : undefined
+  return Array.isArray(nodes) && [...metadata.allMembers()].some(({ id }) => nodes.includes(id))
+}
+
+function isNew({ place, renamesCluster }: ImportContext, setting: SetParameter): boolean {
+  const stored = place.app.metadata.parameter(setting)
+  // The cluster's name is a part of the name of a federation link's queue on the upstream broker.
+  if (stored === undefined || (renamesCluster === true && setting.component === UPSTREAM)) return true
+  return hasNewRemoteEnd(setting.component, parsedValue(stored), parsedValue(setting))
+}
+
+function parsedValue({ value }: { readonly value: string }): Json {
+  return parseTrustedJson(value) as Json // Validated as a shovel or an upstream.
+}
