@@ -284,7 +284,12 @@ export type Definitions = Readonly<
   readonly vhosts?: readonly Pick<Vhost, 'name' | 'metadata'>[]
   readonly permissions?: readonly UserPermission[]
   readonly topic_permissions?: readonly TopicPermission[]
-  readonly parameters: readonly Parameter[]
+  readonly parameters: readonly (Omit<Parameter, 'origin'> & {
+    /** Of an imported operator policy, or the members of the cluster that runs a link to another broker. */
+    readonly origin?: NonNullable<Policy['origin']> | { readonly nodes: readonly string[] }
+    /** Only for a shovel or an upstream that is suspended. */
+    readonly suspended?: boolean
+  })[]
   readonly global_parameters?: readonly GlobalParameter[]
   readonly policies: readonly Policy[]
   readonly queues: readonly (Declared &

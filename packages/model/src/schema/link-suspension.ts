@@ -20,6 +20,7 @@ export type SuspensionReason = 'import' | 'migration'
 
 export const LINK_COMPONENTS: readonly string[] = [SHOVEL, UPSTREAM]
 
+/** The component of a suspension is `suspended-shovel` or `suspended-federation-upstream`. */
 const PREFIX = 'suspended-'
 export const SUSPENSION_COMPONENTS: readonly string[] = LINK_COMPONENTS.map((component) => PREFIX + component)
 

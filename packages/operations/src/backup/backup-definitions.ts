@@ -80,7 +80,7 @@ export function definitionsTarget(place: Place, isDryRun: boolean): DefinitionsT
       return undefined
     },
     async load(bytes) {
-      if (isDryRun) return ok([])
+      if (dryRun !== undefined) return ok(dryRun.warnings.splice(0)) // `check` has found them.
       const parsed = parseDefinitions(bytes)
       if (!parsed.ok) return fail({ text: parsed.error, mayPass: false })
       const prepared = prepareImport(place.app.metadata, parsed.value, {})

@@ -16,6 +16,7 @@ import { nextSlice } from '../node/activity.ts'
 import { type ActionContext, defineAction, type Outcome, refusal, unavailable } from '../registry/action.ts'
 import { combinedEffects } from '../registry/effects.ts'
 import { JSON_OBJECT, type JsonObject, VHOST } from '../registry/fields.ts'
+import { RESUME_COMMAND } from '../shovels/resume-links.ts'
 import { commandsFor } from './commands-for.ts'
 import { definitionLabel, type Section } from './definition-document.ts'
 import type { DefinitionsFile, ImportOptions, ImportPlace } from './definition-fields.ts'
@@ -29,7 +30,6 @@ import {
   type SectionCounts,
 } from './import-error.ts'
 import { type PreparedFile, tryImport } from './import-trial.ts'
-import { RESUME_COMMAND } from './imported-links.ts'
 import { PACKED_PREFIX, unpackFiles } from './packed-files.ts'
 
 export type { DefinitionsFile, ImportOptions, ImportPlace }

@@ -21,10 +21,9 @@ import {
 } from '@warren/model'
 import { hasNewRemoteEnd, remoteAddressesOf } from '@warren/shovel'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
+import { RESUME_COMMAND } from '../shovels/resume-links.ts'
 import { retiredBrokerOf } from '../shovels/retired-brokers.ts'
 import { flagField, type ImportContext, InvalidDefinition } from './definition-fields.ts'
-
-export const RESUME_COMMAND = 'ctl resume_links'
 
 /** An export is recognised as long as one of this many members remains. */
 const ORIGIN_NODES_MAX = 7
@@ -65,7 +64,7 @@ export function linkCommands(context: ImportContext, item: JsonObject, setting: 
   context.warn(
     `suspended, because another cluster may run it. Check its addresses. Once it has stopped there, start it with '${RESUME_COMMAND}'`,
   )
-  return [suspendCommand(setting, 'import'), setting] // SUSPEND-1
+  return [suspendCommand(setting, 'import'), setting] // SUSPEND-1: the link would run if it came first.
 }
 
 function isSuspendedInFile(context: ImportContext, item: JsonObject, setting: SetParameter): boolean {

@@ -1,6 +1,6 @@
 /** The effects on shovels and federation links. */
 import type { VhostName } from '@warren/kernel'
-import type { Metadata, MetadataEvent } from '@warren/model'
+import { type Metadata, type MetadataEvent, suspensionOf } from '@warren/model'
 import { linkSubjectsOf, SHOVEL, UPSTREAM } from '@warren/shovel'
 import type { Place } from '../node/node-control.ts'
 import { type FoundEffects, joinedEffects, type ObjectEffect, type ObjectKind } from '../registry/effects.ts'
@@ -18,7 +18,8 @@ export async function linkEffects(place: Place, trial: Trial): Promise<FoundEffe
   const stopped = trial.events.flatMap((event) => {
     if (event.kind !== 'parameterSet' && event.kind !== 'parameterCleared') return []
     const old = event.parameter.component === SHOVEL ? metadata.parameter(event.parameter) : undefined
-    return old !== undefined && [...trial.vhosts].some((vhost) => vhost === old.vhost) ? [old] : []
+    if (old === undefined || suspensionOf(metadata, old) !== undefined) return []
+    return [...trial.vhosts].some((vhost) => vhost === old.vhost) ? [old] : []
   })
   const objects = [...trial.events.flatMap(deletedLinks), ...endedLinks(metadata, trial)]
   return joinedEffects([{ objects }, await shovelStopEffects(place, stopped), await backlogEffects(place, trial)])
@@ -36,6 +37,10 @@ function endedLinks(metadata: Metadata, trial: Trial): readonly ObjectEffect[] {
     new Map(
       [...linkSubjectsOf(state)]
         .filter(({ vhost }) => trial.vhosts.has(vhost as VhostName)) // Only looked up.
+        // The upstream queue of a suspended link belongs to another cluster.
+        .filter(
+          ({ vhost, upstream: { name } }) => suspensionOf(state, { component: UPSTREAM, vhost, name }) === undefined,
+        )
         .map((link) => [JSON.stringify([link.kind, link.vhost, link.name, link.upstream.name]), link]),
     )
   const remaining = linksOf(trial.metadata)

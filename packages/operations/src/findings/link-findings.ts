@@ -1,10 +1,9 @@
 /** The findings about shovels, federation links and federation policies. */
 import { type Metadata, SHOVEL, suspensionOf } from '@warren/model'
 import { policiesWithoutUpstream } from '@warren/shovel'
-import { RESUME_COMMAND } from '../definitions/imported-links.ts'
 import type { Place } from '../node/node-control.ts'
 import { linkBlockage, shovelBlockage } from '../shovels/blockage.ts'
-import { linksIn } from '../shovels/resume-links.ts'
+import { linksIn, RESUME_COMMAND } from '../shovels/resume-links.ts'
 import { firstRetired, retiredBrokerOf } from '../shovels/retired-brokers.ts'
 import { type Finding, findingOf } from './finding.ts'
 

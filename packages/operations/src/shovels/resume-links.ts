@@ -16,6 +16,8 @@ import { defineAction, refusal } from '../registry/action.ts'
 import { VHOST } from '../registry/fields.ts'
 import { retiredBrokerOf } from './retired-brokers.ts'
 
+export const RESUME_COMMAND = 'ctl resume_links'
+
 /** The dynamic shovels and the upstreams of all vhosts. O(parameters). */
 export function linksIn(metadata: Metadata): readonly ParameterRecord[] {
   return [...metadata.parameters()].filter(({ component }) => LINK_COMPONENTS.includes(component))
@@ -61,7 +63,7 @@ export const resumeLinks = defineAction({
       output: {
         kind: 'text',
         field: 'resumed',
-        text: 'Imported shovels and upstreams started: {value}',
+        text: 'Links resumed.',
         isAdvice: true,
       },
     },

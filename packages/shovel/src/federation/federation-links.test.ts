@@ -1,5 +1,5 @@
 import { plainToTable, tableToPlain } from '@warren/codec'
-import { SHOVEL } from '@warren/model'
+import { resumeCommand, SHOVEL, suspendCommand } from '@warren/model'
 import { describe, expect, test, vi } from 'vitest'
 import { currentCluster, hare, mole, toExchange, toQueue } from '../../../model/src/metadata.arbitrary.ts'
 import { type BasicScript, queueDeclared, refusal } from '../../test-support/peers/basic-peer.ts'
@@ -360,3 +360,20 @@ describe('exchange federation', () => {
     expect(links.list()).toMatchObject([{ reason: 'the internal exchange of the link was deleted upstream' }])
   })
 })
+
+test.each(['exchange', 'queue'] as const)(
+  'the link of a federated %s follows the suspension of its upstream',
+  async (kind) => {
+    const node = await new Node(kind).follow()
+    const upstream = { component: UPSTREAM, vhost: '/', name: 'origin' }
+
+    node.replica.do(suspendCommand(upstream, 'import'))
+    await node.follow()
+    expect(node.links.list()).toMatchObject([{ name: 'fed', state: 'suspended', uri: 'amqp://broker/up' }])
+    expect(node.source).toBeUndefined()
+
+    node.replica.do(resumeCommand(upstream))
+    await node.follow()
+    expect(node.links.list()).toMatchObject([{ state: 'running' }])
+  },
+)

@@ -1,6 +1,6 @@
 import { Code, fieldsOf } from '@warren/amqp10'
 import { plainToTable } from '@warren/codec'
-import { SHOVEL, SHOVEL_PROGRESS } from '@warren/model'
+import { resumeCommand, SHOVEL, SHOVEL_PROGRESS, suspendCommand } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { currentCluster, hare, mole } from '../../../model/src/metadata.arbitrary.ts'
 import { queueDeclared } from '../../test-support/peers/basic-peer.ts'
@@ -442,4 +442,20 @@ describe('static shovels', () => {
     const [{ source }] = network.amqp10[0].received('attach')
     expect(fieldsOf(source, Code.source)?.map(7), 'filter').toHaveLength(filters)
   })
+})
+
+test('a suspended shovel is listed, and connects only once it is resumed', async () => {
+  const node = new Node()
+  node.replica.do(suspendCommand(PLACE, 'import'))
+  await node.define()
+  expect(node.shovels.list()).toMatchObject([{ name: 's', state: 'suspended', sourceQueue: 'in' }])
+  expect(node.source).toBeUndefined()
+
+  node.replica.do(resumeCommand(PLACE))
+  await node.follow()
+  expect(node.shovels.list()).toMatchObject([{ state: 'running' }])
+
+  node.replica.do(suspendCommand(PLACE, 'migration'))
+  await node.follow()
+  expect(node.source).toBeUndefined()
 })

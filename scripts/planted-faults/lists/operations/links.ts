@@ -8,9 +8,26 @@ const WORKLOAD = 'packages/shovel/src/shovels/stream-workload.test.ts'
 const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
 const BACKLOG = 'packages/shovel/src/backlog'
 const BACKLOG_TEST = 'packages/shovel/src/shovels/backlog.test.ts'
+const IMPORTED_LINKS = 'packages/operations/src/definitions/imported-links'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
+  ...faultsIn('links', `${IMPORTED_LINKS}.ts`, `${IMPORTED_LINKS}.test.ts`, {
+    'link-is-stored-before-its-suspension': [
+      "[suspendCommand(setting, 'import'), setting]",
+      "[setting, suspendCommand(setting, 'import')]",
+      'SUSPEND-1',
+    ],
+    'import-stops-a-running-link': [' && isNew(context, setting)', '', 'SUSPEND-3'],
+    'older-node-runs-a-suspended-link': [
+      "!hasCapability(metadata.featureFlags, 'suspendedLinks')",
+      'false',
+      'SUSPEND-4',
+    ],
+  }),
+  ...faultsIn('links', 'packages/model/src/apply/parameter.ts', 'packages/model/src/schema/link-suspension.test.ts', {
+    'suspension-outlives-its-link': ['if (suspension !== undefined)', 'if (false)', 'SUSPEND-2'],
+  }),
   ...faultsIn('links', `${BACKLOG}/shovel-backlog.ts`, BACKLOG_TEST, {
     'clusters-share-a-backlog': ['identity.name, id, ', 'identity.name, ', 'SHOVEL-18'],
   }),
