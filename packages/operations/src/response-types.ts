@@ -284,7 +284,7 @@ export type Definitions = Readonly<
   readonly vhosts?: readonly Pick<Vhost, 'name' | 'metadata'>[]
   readonly permissions?: readonly UserPermission[]
   readonly topic_permissions?: readonly TopicPermission[]
-  readonly parameters: readonly (Omit<Parameter, 'origin'> & {
+  readonly parameters: readonly (Parameter & {
     /** Of an imported operator policy, or the members of the cluster that runs a link to another broker. */
     readonly origin?: NonNullable<Policy['origin']> | { readonly nodes: readonly string[] }
     /** Only for a shovel or an upstream that is suspended. */

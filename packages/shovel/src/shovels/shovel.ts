@@ -173,8 +173,16 @@ export class Shovel {
 
 /** The status of a shovel that this node would run if it were not suspended. */
 export function suspendedStatus(identity: ShovelIdentity, settings: ShovelSettings, sinceMs: number): ShovelStatus {
-  const idle = { reason: null, isBlocked: false, source: null, destination: null }
-  return { ...identity, state: 'suspended', sinceMs, ...idle, ...routeOf(settings) }
+  const idle = {
+    reason: null,
+    isBlocked: false,
+    nackedSinceMs: null,
+    willRetry: false,
+    source: null,
+    destination: null,
+  }
+  const traffic = { confirmed: 0, nacked: 0, unconfirmed: 0 }
+  return { ...identity, state: 'suspended', sinceMs, ...idle, traffic, ...routeOf(settings) }
 }
 
 function routeOf({ source: { origin }, destination: to }: ShovelSettings) {
