@@ -36,6 +36,13 @@ test.each([
   expect(namesOf(succeeded(await runAction(setUp(), federationStatus, input)))).toEqual(names)
 })
 
+test('a suspended federation link counts as down', async () => {
+  const place = definedNode()
+  addPeer(place).app.federationLinks = { list: () => [status('a', '/'), status('b', '/', 'suspended')] }
+
+  expect(namesOf(succeeded(await runAction(place, federationStatus, { onlyDown: true })))).toEqual(['b'])
+})
+
 test('an unknown shovel cannot be restarted', async () => {
   expect(await runAction(setUp(), restartShovel, { vhost: '/', name: 'absent' })).toEqual(failure('missing'))
 })

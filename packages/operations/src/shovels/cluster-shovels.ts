@@ -90,7 +90,8 @@ export const federationStatus = defineAction({
   permission: { tag: 'monitoring' },
   async run(context, { vhost, onlyDown }) {
     const links = await listFederationLinks(context)
-    return ok(links.filter((link) => isSelected(context, link, vhost) && (!onlyDown || link.state === 'error')))
+    const isDown = ({ state }: ListedLink): boolean => state === 'error' || state === 'suspended'
+    return ok(links.filter((link) => isSelected(context, link, vhost) && (!onlyDown || isDown(link))))
   },
   commands: [
     {
