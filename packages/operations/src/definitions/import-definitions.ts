@@ -30,6 +30,7 @@ import {
   type SectionCounts,
 } from './import-error.ts'
 import { type PreparedFile, tryImport } from './import-trial.ts'
+import { reportsSkippedLink } from './imported-links.ts'
 import { PACKED_PREFIX, unpackFiles } from './packed-files.ts'
 
 export type { DefinitionsFile, ImportOptions, ImportPlace }
@@ -190,9 +191,9 @@ function* batchesOf({ node }: ImportPlace, { sections }: PreparedFile) {
   }
 }
 
-/** The first warning about a suspended link comes first, so that no limit hides the command that starts the links. */
+/** The first warning about a suspended or skipped link comes first, so that no limit hides how to start the links. */
 export function abridged(given: readonly string[]): readonly string[] {
-  const at = given.findIndex((warning) => warning.includes(RESUME_COMMAND))
+  const at = given.findIndex((warning) => warning.includes(RESUME_COMMAND) || reportsSkippedLink(warning))
   const warnings = at <= 0 ? given : [...given.slice(at, at + 1), ...given.toSpliced(at, 1)]
   const omitted = warnings.length - WARNINGS_MAX
   return omitted <= 0 ? warnings : [...warnings.slice(0, WARNINGS_MAX), `${omitted} more warnings are not shown`]

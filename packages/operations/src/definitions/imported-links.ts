@@ -27,6 +27,12 @@ import { flagField, type ImportContext, InvalidDefinition } from './definition-f
 
 /** An export is recognised as long as one of this many members remains. */
 const ORIGIN_NODES_MAX = 7
+const MAY_RUN_ELSEWHERE = 'another cluster may run this link'
+
+/** Whether a warning of an import reports a link that was not stored (SUSPEND-4). */
+export function reportsSkippedLink(warning: string): boolean {
+  return warning.includes(`skipped: ${MAY_RUN_ELSEWHERE}`)
+}
 
 /** Adds to an exported link the fields with which an import decides whether it starts. RabbitMQ ignores them. */
 export function withLinkState(metadata: Metadata, item: JsonObject): JsonObject {
@@ -56,7 +62,7 @@ export function linkCommands(context: ImportContext, item: JsonObject, setting: 
   if (stored !== undefined || !needsSuspension) return [setting]
 
   if (!hasCapability(metadata.featureFlags, 'suspendedLinks')) {
-    const problem = `another cluster may run this link, and importing it suspended needs the feature flag ${flagFor('suspendedLinks')}. Enable the flag and import again, or add "suspended": false to start the link now`
+    const problem = `${MAY_RUN_ELSEWHERE}, and importing it suspended needs the feature flag ${flagFor('suspendedLinks')}. Enable the flag and import again, or add "suspended": false to start the link now`
     if (context.isByOperator === true) throw new InvalidDefinition(problem)
     context.warn(`skipped: ${problem}`) // An error would stop a node in the middle of an upgrade.
     return []

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fail, SILENT_LOG } from '@warren/kernel'
+import { FEATURE_FLAG_NAMES, flagFor, suspensionOf } from '@warren/model'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import type { Config } from '../../../config/src/load-config.ts'
 import { IDS, NAMES } from '../../../control/test-support/fake-app.ts'
@@ -65,4 +66,30 @@ test('queues wait for a member that has joined but never started, and not for on
   node.running.do({ kind: 'nodeDown', node: IDS.b, incarnation: 1 })
   expect(node.running.metadata.member(IDS.b)?.running).toBe(false)
   expect(pending?.isWaiting()).toBe(false)
+})
+
+test('skip_if_unchanged does not skip a file whose link has waited for a feature flag', async () => {
+  const flag = flagFor('suspendedLinks')
+  node = new FakeNode()
+  node.running.do({
+    kind: 'bootstrap',
+    clusterName: 'c1',
+    guestPasswordHash: 'x',
+    featureFlags: FEATURE_FLAG_NAMES.filter((name) => name !== flag),
+  })
+  startMember(node, 'a')
+  const link = { component: 'federation-upstream', vhost: '/', name: 'central' }
+  const users = Array.from({ length: 101 }, (_, at) => ({ name: `u${at}`, tags: ['Administrator'] })) // Each has a warning.
+  const parameters = [{ ...link, value: { uri: 'amqp://central' } }]
+  writeFileSync(join(folder, 'export.json'), JSON.stringify({ rabbit_version: '3.10.8', users, parameters }))
+  const config = { definitionsFile: folder, targetClusterSize: 1, skipsUnchangedDefinitions: true } as Config
+  const { signal } = new AbortController()
+  const start = () => applyConfiguredTopology({ node, app: node.running }, { config, log: SILENT_LOG, signal })
+  await start()
+  expect(suspensionOf(node.running.metadata, link)).toBeUndefined()
+
+  node.running.do({ kind: 'enableFeatureFlag', name: flag })
+  await start()
+
+  expect(suspensionOf(node.running.metadata, link)).toBe('import')
 })

@@ -19,6 +19,7 @@ import {
   type ImportPlace,
   importFiles,
   parseDefinitions,
+  reportsSkippedLink,
   sectionOf,
 } from '@warren/operations'
 
@@ -75,7 +76,9 @@ export async function applyConfiguredTopology(
     )
     return { isWaiting }
   }
-  await importAll(place, files, options)
+  const warnings = await importAll(place, files, options)
+  // A start after the feature flag is enabled must import the link, although the file is unchanged.
+  if (warnings.some(reportsSkippedLink)) return undefined
   // If this fails, the next start only imports once more.
   if (skipsUnchangedDefinitions || imported !== undefined)
     await app.propose({ kind: 'setParameter', ...IMPORTED, value })
@@ -143,12 +146,12 @@ async function readDefinitions(
   return { files, hash: JSON.stringify(hash.digest('hex')) }
 }
 
-/** Like the rest of a start, the import waits for a quorum. */
+/** Like the rest of a start, the import waits for a quorum. Returns the warnings that it has logged. */
 export async function importAll(
   place: ImportPlace,
   files: readonly DefinitionsFile[],
   { log, signal, vhost, user }: LoadOptions & ImportOptions,
-): Promise<void> {
+): Promise<readonly string[]> {
   const actor = actorOf({ user: INTERNAL_USER, protocol: 'config', client: 'load_definitions' })
   for (;;) {
     const options = { ...(vhost !== undefined && { vhost }), ...(user !== undefined && { user }) }
@@ -159,7 +162,7 @@ export async function importAll(
           log.warn('definitions imported with a warning', { file, warning })
         log.info('definitions imported', { file })
       }
-      return
+      return outcome.value.flat()
     }
     const { text, cause } = outcome.error
     if (cause?.kind !== 'unavailable' || signal.aborted) throw new Error(text)
