@@ -67,6 +67,18 @@ describe('a new link (SUSPEND-3)', () => {
     expect(mayRun).toEqual([false, false])
   })
 
+  test.each([
+    ['amqp://', 'before clients publish'],
+    ['amqp://central', 'Once it has stopped there'],
+  ])('the warning says when to start a shovel from an exchange of %s', async (uri, advice) => {
+    const value = { 'src-uri': uri, 'src-exchange': 'amq.topic', 'dest-uri': 'amqp://central', 'dest-queue': 'out' }
+    const document = fromRabbitmq({ ...LINK, value })
+
+    const warnings = await new OperatorCluster('a').result(importDocument, { document })
+
+    expect(warnings).toEqual([expect.stringContaining(advice)])
+  })
+
   test('"suspended" must be a boolean', async () => {
     const document = fromRabbitmq(shovel({}, { suspended: 'no' }))
 

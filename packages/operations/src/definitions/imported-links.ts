@@ -15,11 +15,12 @@ import {
   LINK_COMPONENTS,
   type Metadata,
   type SetParameter,
+  SHOVEL,
   suspendCommand,
   suspensionOf,
   UPSTREAM,
 } from '@warren/model'
-import { hasNewRemoteEnd, remoteAddressesOf } from '@warren/shovel'
+import { hasNewRemoteEnd, remoteAddressesOf, storedBacklogOf } from '@warren/shovel'
 import { isJsonObject, type JsonObject } from '../registry/fields.ts'
 import { RESUME_COMMAND } from '../shovels/resume-links.ts'
 import { retiredBrokerOf } from '../shovels/retired-brokers.ts'
@@ -67,10 +68,15 @@ export function linkCommands(context: ImportContext, item: JsonObject, setting: 
     context.warn(`skipped: ${problem}`) // An error would stop a node in the middle of an upgrade.
     return []
   }
-  context.warn(
-    `suspended, because another cluster may run it. Check its addresses. Once it has stopped there, start it with '${RESUME_COMMAND}'`,
-  )
+  context.warn(`suspended, because another cluster may run it. Check its addresses. ${startAdvice(metadata, setting)}`)
   return [suspendCommand(setting, 'import'), setting] // SUSPEND-1: the link would run if it came first.
+}
+
+/** A shovel from a local exchange does not compete with its original, and misses the publishes that precede its start. */
+function startAdvice(metadata: Metadata, link: SetParameter): string {
+  const backlog = link.component === SHOVEL ? storedBacklogOf(metadata, link) : undefined
+  if (backlog?.localVhost === undefined) return `Once it has stopped there, start it with '${RESUME_COMMAND}'`
+  return `Start it with '${RESUME_COMMAND}' before clients publish to its source in this cluster: it misses earlier messages, unless the file has its queue '${backlog.queue}'`
 }
 
 function isSuspendedInFile(context: ImportContext, item: JsonObject, setting: SetParameter): boolean {
