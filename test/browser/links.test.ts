@@ -95,6 +95,35 @@ describe.runIf(chromiumPath() !== undefined)('in a browser', () => {
     expect(await console.api('GET', 'migration?if-any=true')).toBeNull()
   })
 
+  test('an imported shovel and an imported upstream are resumed', async () => {
+    const { page } = visited
+    const vhost = 'imported'
+    const uri = `${new URL(vhost, console.cluster.nodes[0]?.uri)}`
+    const shovel = { 'src-uri': uri, 'src-queue': 'in', 'dest-uri': `amqp:///${vhost}`, 'dest-queue': 'out' }
+    await console.api('PUT', `vhosts/${vhost}`, {})
+    onTestFinished(async () => void (await console.api('DELETE', `vhosts/${vhost}`)))
+    await console.api('POST', `definitions/${vhost}`, {
+      rabbit_version: '3.10.8',
+      parameters: [
+        { component: 'shovel', name: 'mover', value: shovel },
+        { component: 'federation-upstream', name: 'central', value: { uri, exchange: 'amq.fanout' } },
+      ],
+      policies: [{ name: 'news', pattern: '^news$', definition: { 'federation-upstream': 'central' } }],
+      exchanges: [{ name: 'news', type: 'fanout' }],
+    })
+
+    await page.goto(`${base}#/shovels/${vhost}/mover`)
+    await page.getByText('The shovel is suspended').waitFor()
+    await page.getByRole('button', { name: 'Resume', exact: true }).click()
+    await expect.poll(() => console.api('GET', `shovels/${vhost}`)).toMatchObject([{ state: 'running' }])
+
+    await page.goto(`${base}#/federation`)
+    await page.getByRole('button', { name: 'Resume upstream' }).click()
+    await expect.poll(() => console.api('GET', `federation-links/${vhost}`)).toMatchObject([{ status: 'running' }])
+    expect(visited.complaints).toEqual([])
+    await page.goto('about:blank') // The vhost is deleted next.
+  })
+
   test('a static shovel is listed without a link, because it has no vhost and no page', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'warren-test-'))
     onTestFinished(() => rmSync(folder, { recursive: true }))
