@@ -120,7 +120,7 @@ const TEXTS: Readonly<Record<string, (facts: Table) => FindingText>> = {
   }),
   link_suspended: ({ command }) => ({
     title: 'suspended by an import, because another cluster may run it',
-    advice: `Check its addresses. Once it has stopped there, start it with “${String(command)}”.`,
+    advice: `Check its addresses. Once it has stopped there, start it with “${String(command)}”. Start a shovel from a local exchange before clients publish to that exchange.`,
   }),
   link_to_retired_broker: ({ broker }) => ({
     title: `connects to ${String(broker)}, which a migration has retired`,

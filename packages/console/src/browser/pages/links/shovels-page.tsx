@@ -125,7 +125,8 @@ function ShovelProblem({ shovel }: { readonly shovel: Shovel }): JSX.Element | n
   if (shovel.state === 'suspended') {
     return (
       <Notice tone="fair" title="The shovel is suspended, because another cluster may run it.">
-        Check its addresses, and resume it once it has stopped there.
+        Check its addresses, and resume it once it has stopped there. Resume a shovel from a local exchange before
+        clients publish to that exchange.
       </Notice>
     )
   }
