@@ -25,6 +25,8 @@ export interface StartRequest {
   readonly first: Peer
   /** The `process` of the group's `PeerIdentity`. */
   readonly groupProcess: string
+  /** The inodes of the first node's sockets at the spawn. */
+  readonly parentSockets: readonly number[]
 }
 
 export type GroupRequest =

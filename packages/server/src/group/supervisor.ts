@@ -30,6 +30,7 @@ import type { RunningApp } from '../operator/app-control.ts'
 import { checkCluster, checkDefinitionsFit, checkOwnAddress, checkPortsUnused } from './group-checks.ts'
 import { type GroupResponse, NOT_A_MEMBER } from './group-messages.ts'
 import { allSucceed, askAll, groupReply } from './group-requests.ts'
+import { listSocketInodes } from './inherited-sockets.ts'
 import { NodeProcess, type ProcessEvents } from './node-process.ts'
 
 /** The commands that change or probe only the process that runs them. */
@@ -239,9 +240,13 @@ export class Supervisor implements AdditionalNodes {
         void runtime.stopApp()
       },
     }
+    const parentSockets = listSocketInodes()
     const spawned = new NodeProcess(config, log, events)
     const start = { version: VERSION, config, cookie: cookie.secret, logLevel: logControl.level, first: this.#first() }
-    const child: Child = { process: spawned, started: spawned.ask({ kind: 'start', ...start, groupProcess }) }
+    const child: Child = {
+      process: spawned,
+      started: spawned.ask({ kind: 'start', ...start, groupProcess, parentSockets }),
+    }
     void child.started.then((outcome) => {
       child.hasFailed = !outcome.ok
     })

@@ -17,6 +17,7 @@ import {
   type ToAdditionalNode,
 } from '../group/group-messages.ts'
 import { warningsOf } from '../group/group-requests.ts'
+import { closeInheritedSockets } from '../group/inherited-sockets.ts'
 import { removals } from '../lifecycle/removal/data-removal.ts'
 import { type OpenNode, openNode } from '../node/open-node.ts'
 import { startRefusalText } from '../node/start-error.ts'
@@ -68,9 +69,11 @@ function endFrozenGroup(): void {
   }, LAST_LINE_MS)
 }
 
-async function open({ version, config, cookie, logLevel, first, groupProcess }: StartRequest): Promise<AdditionalNode> {
+async function open(request: StartRequest): Promise<AdditionalNode> {
+  const { version, config, cookie, logLevel, first, groupProcess } = request
   watchForFreeze(() => runTimeNs(FIRST_NODE_PID), config, endFrozenGroup)
   if (version !== VERSION) throw new Error(`version ${VERSION} is installed, but ${version} is running; restart Warren`)
+  closeInheritedSockets(request.parentSockets)
   const { nodeName, dataDirectory, logOutputs: outputs, scopeLevels } = config
   const names = new NodeNames()
   const logControl = new LogControl()
