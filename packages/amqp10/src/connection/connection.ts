@@ -37,6 +37,8 @@ import { LinkSessions } from './sessions.ts'
 export const PROTOCOL_NAMES = { name: 'amqp', metricsLabel: 'amqp10', isExemptFromChannelRules: true } as const
 /** How long a client may take to close its socket. */
 const CLOSE_WAIT_MS = 3_000
+/** No memory share slows a closing connection, so its close is not awaited behind a larger WebSocket message. */
+const CLOSING_INPUT_BYTES_MAX = 262_144
 /** Output is noticed one tick late, and a heartbeat can only be sent at the next. */
 const TWO_TICKS_MS = 1_000
 
@@ -87,6 +89,7 @@ export class Amqp10Connection implements ProtocolConnection, DrivenSink, Handsha
       this.#reader.receive(chunk, length)
       this.#driver.pauseForResponses()
     }
+    if (this.#state === 'closing' && (this.#transport.pendingInputBytes ?? 0) > CLOSING_INPUT_BYTES_MAX) this.#end()
     this.client.inputHandled(length)
   }
 

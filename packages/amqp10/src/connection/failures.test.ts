@@ -74,6 +74,21 @@ describe('a user with a token', () => {
   })
 })
 
+test("the node awaits a client's close behind a small WebSocket message, but not behind a large one", async () => {
+  const { client, broker } = await singleNode()
+  broker.closeConnections('maintenance', 'closedByOperator')
+
+  client.transport.pendingInputBytes = 100_000
+  client.flow()
+  expect(client.transport.isEnded).toBe(false)
+
+  client.transport.pendingInputBytes = 1_000_000
+  client.flow()
+  expect(client.transport.isEnded).toBe(true)
+  await client.events()
+  expect(client.frames.at(-1)).toMatchObject({ name: 'close' })
+})
+
 test("a begin without memory gets a begin and an end, and its channel's frames are ignored until the client's end", async () => {
   const { client, broker } = await singleNode()
   await attached(client, client.sender(Q, PADDING))

@@ -84,7 +84,7 @@ export class IoThread {
     return this.#worker.performance.eventLoopUtilization().active - (this.#blockedMs[0] ?? 0)
   }
 
-  /** The thread's memory, as of the last second. */
+  /** The thread's memory, as `ThreadHeap` has last published it. */
   get usedBytes(): number {
     return RUNTIME_BYTES + (this.#heapBytes[0] ?? 0)
   }

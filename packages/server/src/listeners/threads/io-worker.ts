@@ -17,6 +17,7 @@ function block(writer: RingWriter): void {
 
 // Records are published after all sockets of an iteration have been read.
 const server = new RelayServer(end, { later: setImmediate, block }, inputWindow, {
+  allocated: (bytes) => heap.allocated(bytes),
   collect: () => heap.collectIfDue(),
   stopped: () => setImmediate(process.exit),
 })

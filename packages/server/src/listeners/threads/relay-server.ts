@@ -17,6 +17,8 @@ const PROGRESS_MS = 200
 const MAIN_LAG_MS_MAX = 5
 
 interface RelayThread {
+  /** Hot path. See `ThreadHeap`. */
+  allocated(bytes: number): void
   /** The node is short of memory. */
   collect(): void
   /** Called after `stop`, when all sockets have closed. */
@@ -106,6 +108,10 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
       this.#progressTimer = undefined
       for (const each of watched) if (each.reportProgress()) this.watch(each)
     }, PROGRESS_MS)
+  }
+
+  allocated(bytes: number): void {
+    this.#thread.allocated(bytes)
   }
 
   forget(id: number): void {

@@ -7,7 +7,8 @@ import { CREDIT_BYTES_MIN } from './thread-messages.ts'
 /** Protocols get private memory, because they would copy shared memory slowly. */
 const READ_BUFFER = Buffer.allocUnsafeSlow(RECORD_BYTES_MAX)
 
-type Block = { readonly buffer: Buffer; bytes: number }
+/** `growthBytes` is the growth of the incomplete message on the I/O thread, which the protocol has not charged yet. */
+type Block = { readonly buffer: Buffer; bytes: number; growthBytes: number }
 
 export class RingInput {
   /** The size of the incomplete WebSocket message on the I/O thread. */
@@ -33,17 +34,22 @@ export class RingInput {
   }
 
   chargeTo(leases: ThreadLeases): void {
-    for (const { buffer } of this.#held) {
-      this.#leases.input.shrink(buffer.length)
-      leases.input.grow(buffer.length)
+    for (const { buffer, growthBytes } of this.#held) {
+      this.#leases.input.shrink(buffer.length + growthBytes)
+      leases.input.grow(buffer.length + growthBytes)
     }
     this.#leases = leases
   }
 
-  /** Hot path. Counts a record as the I/O thread has done: the growth of an incomplete message takes memory too. */
-  arrived(bytes: number, pendingBytes: number): void {
-    this.#uncreditedBytes += bytes + Math.max(0, pendingBytes - this.pendingBytes)
+  /**
+   * Hot path. Counts a record as the I/O thread has done: the growth of an incomplete message takes memory too. Returns
+   * that growth.
+   */
+  arrived(bytes: number, pendingBytes: number): number {
+    const growthBytes = Math.max(0, pendingBytes - this.pendingBytes)
+    this.#uncreditedBytes += bytes + growthBytes
     this.pendingBytes = pendingBytes
+    return growthBytes
   }
 
   /** Hot path. */
@@ -59,15 +65,17 @@ export class RingInput {
   }
 
   /** A record without bytes is held too, because it counts as a heartbeat. */
-  hold(ring: Buffer, start: number, bytes: number): void {
+  hold(ring: Buffer, start: number, bytes: number, growthBytes: number): void {
     let block = this.#held.at(-1)
     if (block === undefined || block.bytes + bytes > block.buffer.length) {
-      block = { buffer: this.#memory.take(this.#leases, bytes), bytes: 0 }
+      block = { buffer: this.#memory.take(this.#leases, bytes), bytes: 0, growthBytes: 0 }
       this.#held.push(block)
     }
     copyShared(block.buffer, block.bytes, ring, start, bytes)
     block.bytes += bytes
     this.#heldBytes += bytes
+    block.growthBytes += growthBytes
+    if (growthBytes > 0) this.#memory.inputChanged(this.#leases, growthBytes)
   }
 
   /** Passes the oldest block to `use`, and returns its size. */
@@ -76,6 +84,7 @@ export class RingInput {
     if (block === undefined) return 0
     this.#heldBytes -= block.bytes
     const leases = this.#leases // A login during `use` moves only the remaining blocks to the vhost.
+    if (block.growthBytes > 0) this.#memory.inputChanged(leases, -block.growthBytes)
     use(block.buffer, block.bytes)
     this.#memory.giveBack(leases, block.buffer)
     return block.bytes

@@ -204,10 +204,10 @@ export class RingSocket {
   #received(pendingBytes: number, start: number, bytes: number): void {
     const input = this.#input
     const ring = this.#host.link.incomingBytes
-    input.arrived(bytes, pendingBytes)
+    const growthBytes = input.arrived(bytes, pendingBytes)
     this.#isIncomplete = false
     if (this.#isPaused || !input.isEmpty) {
-      input.hold(ring, start, bytes)
+      input.hold(ring, start, bytes, growthBytes)
       return
     }
     input.pass(this.#events, ring, start, bytes)

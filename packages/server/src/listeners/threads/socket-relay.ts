@@ -35,6 +35,8 @@ import {
 
 /** A TLS socket begins a queued write one iteration after the previous one, even if the system accepts both at once. */
 const DESTROY_ITERATIONS_MAX = 4
+/** Far above one read, so `ws` has assembled such a message in a buffer that has no other use. */
+const ASSEMBLED_BYTES_MIN = 1_048_576
 
 export interface RelayHost {
   readonly link: ThreadLink<ToThread, FromThread>
@@ -42,6 +44,8 @@ export interface RelayHost {
   readonly inputWindow: Int32Array
   /** The relay has output that the system has not accepted, and needs `reportProgress` until that returns false. */
   watch(relay: SocketRelay): void
+  /** Hot path. A WebSocket has read that much into new buffers. */
+  allocated(bytes: number): void
   /** The main thread sends no further record that matters. */
   forget(id: number): void
 }
@@ -90,10 +94,15 @@ export class SocketRelay implements SocketEvents, DirectWriter {
   received(chunk: Buffer, bytes: number): void {
     const { link } = this.#host
     const pendingBytes = this.#open.webSocket?.pendingInputBytes ?? 0
-    this.#inputBytes += bytes + Math.max(0, pendingBytes - this.#pendingBytes)
+    const addedBytes = bytes + Math.max(0, pendingBytes - this.#pendingBytes)
+    this.#inputBytes += addedBytes
     this.#pendingBytes = pendingBytes
     if (bytes === 0) link.send(this.#id, DATA, pendingBytes)
     else this.#sendBytes(DATA, chunk, bytes)
+    if (this.#open.webSocket !== undefined) {
+      if (bytes >= ASSEMBLED_BYTES_MIN) freeBuffer(chunk.buffer)
+      this.#host.allocated(addedBytes)
+    }
     if (this.#reports === 'wanted') this.#reportSoon()
     this.#updateReading()
   }

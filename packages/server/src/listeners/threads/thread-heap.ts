@@ -4,6 +4,8 @@ import { collectGarbage, IdleHeap } from '@warren/platform/client-sockets'
 
 /** While memory is short, the main thread's requests to collect keep the figure more recent. */
 const PUBLISH_MS = 1_000
+/** Input can take hundreds of MiB within that period, so the figure is also published after this much. */
+const PUBLISH_BYTES = 1024 * 1024
 /** As on the main thread, idleness is judged every five seconds. */
 const PERIODS_PER_IDLE_SAMPLE = 5
 /** As on the main thread: a collection pauses the thread's clients, so it takes at most this share of the time. */
@@ -18,6 +20,7 @@ export class ThreadHeap {
   readonly #startBytes: number
   #loop = performance.eventLoopUtilization()
   #periods = 0
+  #unpublishedBytes = 0
   #collectsAtMs = Number.NEGATIVE_INFINITY
 
   /** `published` is one number in shared memory: the size of the heap and of the buffers. */
@@ -25,6 +28,12 @@ export class ThreadHeap {
     this.#published = published
     this.#startBytes = this.#measure().usedBytes
     setInterval(() => this.#periodEnded(), PUBLISH_MS).unref()
+  }
+
+  /** Hot path. The memory alarm ends by the fall from the peak, so the main thread must see that peak. */
+  allocated(bytes: number): void {
+    this.#unpublishedBytes += bytes
+    if (this.#unpublishedBytes >= PUBLISH_BYTES) this.#measure()
   }
 
   /** The node is short of memory. Blocked publishers cause few allocations, so V8 might not collect for hours. */
@@ -54,6 +63,7 @@ export class ThreadHeap {
   /** Also publishes the size. `process.memoryUsage` would need a free file descriptor. */
   #measure(): { readonly heapBytes: number; readonly usedBytes: number } {
     const { total_heap_size: totalBytes, used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics()
+    this.#unpublishedBytes = 0
     this.#published[0] = totalBytes + bufferBytes
     return { heapBytes, usedBytes: heapBytes + bufferBytes }
   }

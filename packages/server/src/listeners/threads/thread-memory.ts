@@ -3,6 +3,7 @@
  *
  * THREADMEMORY-1 The input that waits for a paused connection is charged to `waitingInput`, and the output that a thread has
  * not passed to the operating system is charged to `output`. After a login, both count towards the client's vhost.
+ * The waiting input includes what a thread has added to an incomplete WebSocket message meanwhile.
  * THREADMEMORY-2 The windows shrink to a few KiB before that memory takes a quarter of its share. A connection that is blocked,
  * or whose client does not read, then holds little more than it would on the main thread.
  * THREADMEMORY-3 A window is exceeded by one read, so it cannot bound many paused connections. A thread therefore stops
@@ -63,18 +64,20 @@ export class ThreadMemory {
   /** Returns a block for at least `bytes` of input, which is charged until `giveBack`. */
   take(leases: ThreadLeases, bytes: number): Buffer {
     const size = this.isScarce ? Math.max(bytes, BLOCK_BYTES[0]) : (BLOCK_BYTES.find((each) => each >= bytes) ?? bytes)
-    leases.input.grow(size)
-    this.#inputBytes += size
-    this.updateInputWindow()
+    this.inputChanged(leases, size)
     return this.#pools.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size)
   }
 
   giveBack(leases: ThreadLeases, block: Buffer): void {
-    leases.input.shrink(block.length)
-    this.#inputBytes -= block.length
-    this.updateInputWindow()
+    this.inputChanged(leases, -block.length)
     const pool = this.#pools.get(block.length)
     if (pool !== undefined && pool.length < POOLED_BLOCKS_MAX) pool.push(block)
+  }
+
+  inputChanged(leases: ThreadLeases, changeBytes: number): void {
+    leases.input.grow(changeBytes)
+    this.#inputBytes += changeBytes
+    this.updateInputWindow()
   }
 
   /** Call it also after the share may have changed. */

@@ -3,11 +3,14 @@ import type { Socket } from 'node:net'
 import type { Cause } from '@warren/kernel'
 import type { WebSocket } from 'ws'
 import { type FramingOptions, MessageFramer } from './message-framer.ts'
+import { PartialMessage } from './partial-message.ts'
 
 const NORMAL_CLOSURE = 1000
 const UNSUPPORTED_DATA = 1003
 /** Of a client's ping or pong, with its mask. */
 const CONTROL_HEADER_BYTES = 6
+/** After the node's close, a client's answer is awaited only behind an incomplete message of at most this size. */
+const CLOSING_INPUT_BYTES_MAX = 65_536
 const NO_BYTES = Buffer.alloc(0)
 
 interface StreamOptions extends Omit<FramingOptions, 'frameLength'> {
@@ -26,7 +29,10 @@ export class WebSocketStream {
   readonly #socket: Socket
   readonly #options: StreamOptions
   readonly #framer: MessageFramer | undefined
+  readonly #partial: PartialMessage
   #failure: Failure | undefined = undefined
+  /** After the node's close, no further message is processed. See `#limitClosingInput`. */
+  #input: 'open' | 'closing' | 'discarded' = 'open'
   /** The bytes read since the last complete message, counted until the login. */
   #pendingBytes = 0
   #isPongPending = false
@@ -44,6 +50,7 @@ export class WebSocketStream {
     this.#webSocket = webSocket
     this.#socket = socket
     this.#options = options
+    this.#partial = new PartialMessage(webSocket)
     const { frameLength, sendsText } = options
     this.#framer = frameLength && new MessageFramer(socket, { frameLength, sendsText })
     socket.once('close', () => this.#framer?.discard())
@@ -68,13 +75,8 @@ export class WebSocketStream {
     return this.#failure
   }
 
-  /** Only an internal field of `ws` shows a frame that began in the same read as the end of a message. */
   get hasIncompleteInput(): boolean {
-    const receiver: { readonly _bufferedBytes?: number; readonly _state?: number } | null = Reflect.get(
-      this.#webSocket,
-      '_receiver',
-    )
-    return this.pendingInputBytes > 0 || (receiver?._bufferedBytes ?? 0) > 0 || (receiver?._state ?? 0) > 0
+    return this.pendingInputBytes > 0 || this.#partial.hasInput
   }
 
   /** Input that completes no message, such as a ping, is passed on as an empty chunk: any traffic is a heartbeat. */
@@ -85,15 +87,18 @@ export class WebSocketStream {
     }
     this.#webSocket.on('ping', skipControlFrame).on('pong', skipControlFrame)
     this.#socket.on('data', ({ length }: Buffer) => {
-      if (this.#deferredClose !== undefined) return
+      if (this.#deferredClose !== undefined || this.#input === 'discarded') return
       this.pendingInputBytes = hasMessage ? 0 : Math.max(0, this.pendingInputBytes + length)
+      this.#partial.grown(this.pendingInputBytes)
       if (!hasMessage && this.#webSocket.readyState === this.#webSocket.OPEN) received(NO_BYTES)
       hasMessage = false
+      if (this.#input === 'closing') this.#limitClosingInput()
     })
     this.#webSocket.on('message', (data: Buffer, isBinary) => {
       this.#pendingBytes = 0
       this.pendingInputBytes = 0
       hasMessage = true
+      this.#partial.completed()
       if (this.#failure !== undefined) return
       if (isBinary || !this.#options.needsSubprotocol) received(data)
       else {
@@ -178,6 +183,20 @@ export class WebSocketStream {
   end(): void {
     if (this.#finishEnd === undefined) this.#webSocket.close(NORMAL_CLOSURE)
     else this.#finishEnd()
+    if (this.#input === 'open') this.#input = 'closing'
+    this.#limitClosingInput()
+  }
+
+  /**
+   * `ws` would buffer the rest of a large message only to find the client's close behind it, and no memory share slows
+   * a closing connection. So the input is discarded unparsed until the client closes its side, as after a protocol error.
+   */
+  #limitClosingInput(): void {
+    if (this.pendingInputBytes <= CLOSING_INPUT_BYTES_MAX) return
+    this.#input = 'discarded'
+    this.pendingInputBytes = 0
+    this.#partial.discard()
+    this.#socket.end()
   }
 
   destroy(): void {
