@@ -21,7 +21,7 @@ export const NODE_GROUP_SETTINGS = {
     type: strict(wholeNumber(0, IO_THREADS_MAX, 2)),
     default: undefined,
     defaultText: 'depends on the cores and the memory',
-    text: 'Number of threads for client sockets, TLS and WebSockets. By default 2 with four usable CPU cores and 4 with eight, but at most one for every 128 MiB of the memory high watermark beyond the first 256 MiB, and none with fewer cores, in a node group or in an embedded broker.',
+    text: 'Number of threads for client sockets, TLS and WebSockets. By default 2 with four usable CPU cores and 4 with eight, but at most one for every 128 MiB of the memory high watermark beyond the first 256 MiB, and none with fewer cores, in a node group or in an embedded broker. With threads, the child processes of an embedding program inherit client sockets.',
     environment: ['WARREN_IO_THREADS'],
   }),
 }

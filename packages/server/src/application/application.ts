@@ -12,6 +12,7 @@ import { present, type RefusalHistory, type Result, type Scheduler } from '@warr
 import { proposerName } from '@warren/model'
 import { MqttService } from '@warren/mqtt-state'
 import {
+  clientSocketsMax,
   decompress,
   errorWithAdvice,
   everySharedTick,
@@ -46,7 +47,6 @@ import { ClientListeners } from '../listeners/client-listeners.ts'
 import type { ListenerDependencies } from '../listeners/listener-spec.ts'
 import { HostNames } from '../listeners/options/host-names.ts'
 import { PreLoginLimiter } from '../listeners/pre-login-limiter.ts'
-import { CAN_TRANSFER_SOCKETS } from '../listeners/sockets/socket-internals.ts'
 import { IoThreads } from '../listeners/threads/io-threads.ts'
 import { brokerConfig } from '../settings/broker-settings.ts'
 import { declarationLimitsFilter } from '../settings/declaration-limits.ts'
@@ -55,7 +55,7 @@ import type { EnabledPlugins } from '../settings/enabled-plugins.ts'
 import { quorumGroupSizeFilter } from '../settings/quorum-group-size.ts'
 import { vhostDefaultsFilter } from '../settings/vhost-defaults.ts'
 import { foundConfiguredCluster } from './first-boot.ts'
-import { ioThreadCount } from './io-thread-count.ts'
+import { type IoThreadPlan, type Machine, planIoThreads } from './io-thread-count.ts'
 import { type ClientCertificates, ListenerTable } from './listener-table.ts'
 import {
   diskFreeLimitBytes,
@@ -117,6 +117,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
   const { config, self, log } = options
   // Imported late, because the LDAP and OAuth 2 libraries take memory that most nodes can save.
   const external = (config.backends ?? config.apiBackends) && (await import('@warren/auth-backends'))
+  const threadPlan = await planIoThreads(config, machineOf(options), log)
   let progressWritten: (() => Promise<void>) | undefined
   let definitions: DefinitionMemory | undefined
   let ioThreads: IoThreads | undefined
@@ -131,7 +132,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         const services = openServices(options, parts, onStop, external?.openBackends)
         definitions = chargeDefinitions(services, parts.metadata, onStop)
         definitions.isStarting = true
-        ioThreads = createIoThreads(options, services.broker)
+        ioThreads = createIoThreads(threadPlan, log, services.broker)
         services.resources.threads = ioThreads
         return services
       },
@@ -331,17 +332,18 @@ function measureThreads(threads: IoThreads | undefined, onStop: OnStop): ThreadL
   return loads
 }
 
-function createIoThreads({ config, limits, log }: ApplicationOptions, broker: Broker): IoThreads | undefined {
-  const count = ioThreadCount(config, {
+function machineOf({ limits }: ApplicationOptions): Machine {
+  return {
     cores: availableParallelism(),
     cpuQuotaMs: NODE_CLOCK.cpuQuotaMs?.() ?? Number.POSITIVE_INFINITY,
     watermarkBytes: memoryLimitBytes(limits),
-    canTransferSockets: CAN_TRANSFER_SOCKETS,
-  })
-  if (count < (config.ioThreads ?? 0)) log.warn('io_threads ignored: Node.js cannot transfer sockets on this system')
-  if (count === 0) return undefined
+  }
+}
+
+function createIoThreads(plan: IoThreadPlan, log: ApplicationOptions['log'], broker: Broker): IoThreads | undefined {
+  if (plan.count === 0) return undefined
   return new IoThreads({
-    count,
+    ...plan,
     movesAll: process.env['WARREN_TEST_MOVE_SOCKETS'] === '1',
     account: broker.memory.open(),
     log: log.scope('connection'),
@@ -364,12 +366,14 @@ function createListeners(
   const { broker } = parts
   const { config, log, plugins } = options
   const table = new ListenerTable(config, options.certificates)
+  const socketsMax = clientSocketsMax()
   const listeners = new ClientListeners(table.rows(plugins.listeners), {
     ...parts,
     log: log.scope('connection'),
     hostNames: config.resolvesHostNames ? new HostNames() : undefined,
     sharesPorts: config.nodesPerMachine > 1,
     heldCloses: { count: 0 },
+    clientSockets: socketsMax === undefined ? undefined : { max: socketsMax, open: 0 },
     preLoginLimiter: new PreLoginLimiter(config.preLoginLimits),
     proxyTimeoutMs: config.isProxied ? config.handshakeTimeoutMs : undefined,
   })

@@ -13,6 +13,8 @@ export interface ListenerDependencies extends TransportDependencies {
   readonly broker: Broker
   readonly log: Log
   readonly preLoginLimiter: PreLoginLimiter
+  /** The file descriptors that clients may use, also during their handshakes. Absent if the limit is unknown. */
+  readonly clientSockets?: ConnectionCount | undefined
   /** The other nodes of the group listen on the same ports, and the kernel spreads the connections. */
   readonly sharesPorts?: boolean
   /** Absent without `reverse_dns_lookups`. */

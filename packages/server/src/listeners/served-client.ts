@@ -12,7 +12,7 @@ import type { ListenerDependencies, ListenerSpec } from './listener-spec.ts'
 import { type ClientSocket, SocketTransport } from './socket-transport.ts'
 import { OpenSocket, type ReadOptions } from './sockets/open-socket.ts'
 import type { Endpoints } from './sockets/proxy-header.ts'
-import { isTransferable, TRANSFER_FAILURE, wasTransferred } from './sockets/socket-internals.ts'
+import { isTransferable, wasTransferred } from './sockets/socket-internals.ts'
 import type { SocketFacts, SocketOwner } from './sockets/socket-opener.ts'
 import { FramedSocket } from './threads/framed-socket.ts'
 import type { IoThreads } from './threads/io-threads.ts'
@@ -52,12 +52,11 @@ export class ServedClient implements SocketOwner, ThreadClient {
   /** Set by the login. It pays for the connection's data between the threads. */
   #vhostAccount: Account | undefined = undefined
 
-  /** The client counts towards its plugin's connection limit until its socket closes. */
+  /** The client counts towards the node's sockets and its plugin's connection limit until its socket closes. */
   constructor(context: ListenerContext) {
-    const { connections } = context.spec
     this.#context = context
     this.#fence = context.dependencies.fence
-    if (connections !== undefined) connections.open += 1
+    this.#count(1)
   }
 
   /** Counts the client as unauthenticated under `address`, in place of an earlier count. Reports a refusal. */
@@ -149,10 +148,15 @@ export class ServedClient implements SocketOwner, ThreadClient {
   }
 
   #leaveLimits(): void {
-    const { connections } = this.#context.spec
     this.#settle()
-    if (this.#isCounted && connections !== undefined) connections.open -= 1
+    if (this.#isCounted) this.#count(-1)
     this.#isCounted = false
+  }
+
+  #count(change: 1 | -1): void {
+    const { spec, dependencies } = this.#context
+    if (spec.connections !== undefined) spec.connections.open += change
+    if (dependencies.clientSockets !== undefined) dependencies.clientSockets.open += change
   }
 
   #createTransport(socket: ClientSocket, facts: SocketFacts): SocketTransport {
@@ -230,10 +234,7 @@ export class ServedClient implements SocketOwner, ThreadClient {
     if (!transport.isIdle || !isTransferable(socket)) return
     const { threads, listener } = present(this.#context.io)
     const ringSocket = threads.move(listener, socket, this)
-    if (ringSocket === undefined) {
-      if (socket.destroyed) this.closing('countLimit', TRANSFER_FAILURE)
-      return
-    }
+    if (ringSocket === undefined) return
     this.#busyReads = 0
     transport.replaceSocket(ringSocket)
     this.#useRingSocket(ringSocket, transport)

@@ -48,7 +48,7 @@ describe.skipIf(process.platform === 'win32')('a TCP socket', () => {
 
     writeSync(descriptorOf(client), 'second')
     expect(isTransferable(socket)).toBe(true)
-    expect(transferSocket(port1, { socket })).toBe(true)
+    expect(transferSocket(port1, { socket })).toBeUndefined()
     await closed
     const moved = receiveMessageOnPort(port2).message.socket
 
@@ -58,6 +58,24 @@ describe.skipIf(process.platform === 'win32')('a TCP socket', () => {
     expect(isTransferable(moved), 'it can move again').toBe(true)
     moved.end('two')
     expect(String(await buffer(client))).toBe('one two')
+  })
+
+  test('stays usable, and can move later, if Node.js refuses the transfer', async () => {
+    const { client, socket } = await openPair()
+    client.write('first')
+    await once(socket, 'data')
+    const { port1, port2 } = new MessageChannel()
+    onTestFinished(() => port1.close())
+
+    expect(transferSocket(port1, { socket, uncloneable: () => {} })).toMatch(/^Node.js refused .*could not be cloned/)
+
+    expect(receiveMessageOnPort(port2)).toBeUndefined()
+    expect(socket.bytesRead).toBe(5)
+    client.write('second')
+    expect(String(await once(socket, 'data'))).toBe('second')
+    expect(transferSocket(port1, { socket })).toBeUndefined()
+    receiveMessageOnPort(port2).message.socket.destroy()
+    await once(client.resume(), 'end')
   })
 
   test('is not transferable with unsent output', async () => {

@@ -8,7 +8,7 @@ import { WaitingList } from '@warren/platform/client-sockets'
 
 /** Four times Linux's default backlog, because a client beyond this is closed, whereas the system lets it retry. */
 const COUNT_MAX = 16_384
-/** The waiting sockets must leave the descriptors that the node's files and established clients need. */
+/** The waiting sockets count towards the descriptors of all clients, and must leave most of those to other listeners. */
 const DESCRIPTOR_PART = 1 / 8
 /** A listener may always have this many, so that the crowd of another listener does not lock its clients out. */
 const RESERVED_COUNT = 8

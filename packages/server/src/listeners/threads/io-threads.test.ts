@@ -18,7 +18,7 @@ import { IoThreads } from './io-threads.ts'
 import { RingSocket } from './ring-socket.ts'
 
 /** These faults reach only the main thread. */
-const faults = vi.hoisted(() => ({ start: false, descriptors: false, transfer: false }))
+const faults = vi.hoisted(() => ({ start: false, transfer: undefined }))
 vi.mock('node:worker_threads', async (original) => {
   const module = await original()
   class Worker extends module.Worker {
@@ -32,12 +32,20 @@ vi.mock('../sockets/socket-internals.ts', async (original) => {
   const module = await original()
   return {
     ...module,
-    hasDescriptorsForTransfer: () => !faults.descriptors && module.hasDescriptorsForTransfer(),
-    transferSocket: (port, message) =>
-      faults.transfer ? !message.socket.destroy() : module.transferSocket(port, message),
+    transferSocket(port, message) {
+      if (faults.transfer === 'refused') return 'refused by the test'
+      // A lost socket leaves this thread as usual, and its message goes nowhere.
+      return module.transferSocket(faults.transfer === 'lost' ? closedPort() : port, message)
+    },
   }
 })
-afterEach(() => void Object.assign(faults, { start: false, descriptors: false, transfer: false }))
+afterEach(() => void Object.assign(faults, { start: false, transfer: undefined }))
+
+function closedPort() {
+  const { port1, port2 } = new MessageChannel()
+  setImmediate(() => port2.close())
+  return port1
+}
 
 const MIB = 1024 * 1024
 const authority = new Authority()
@@ -76,7 +84,7 @@ function openTls(more = {}) {
 }
 
 /** The protocol echoes its input. */
-async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {}) {
+async function listen(spec = {}, { count = 1, movesAll = true, limit = 100, clientSockets } = {}) {
   const memory = new NodeMemory(NODE_TIMERS)
   const main = { isBusy: false, busyMs: 0 }
   const onFailure = vi.fn()
@@ -110,6 +118,7 @@ async function listen(spec = {}, { count = 1, movesAll = true, limit = 100 } = {
       log: SILENT_LOG,
       heldCloses: { count: 0 },
       preLoginLimiter: new PreLoginLimiter({ inAll: limit, perAddress: limit }),
+      clientSockets,
       threads,
     },
   )
@@ -396,33 +405,65 @@ test('a TLS listener does not open if the threads cannot start', async () => {
   await expect(listen({ tls: openTls() })).rejects.toThrow(/did not start \(EMFILE\).*io_threads = 0/)
 })
 
-test('a client stays on the main thread while file descriptors are scarce', async () => {
+test('a socket that cannot be moved stays on the main thread, and no further move is tried', async () => {
   const { port, warnings, onThreads } = await listen()
-  faults.descriptors = true
+  faults.transfer = 'refused'
   const socket = track(connect(port, '127.0.0.1'))
   for (let i = 0; i < 20; i += 1) await echo(socket)
-  expect(warnings).toEqual(['connections stay on their threads: too few free file descriptors'])
+  expect(warnings).toEqual(['connections stay on their threads: refused by the test'])
   expect(onThreads()).toBe(0)
 })
 
-test('a move that fails anyway has a cause, and no further client moves', async () => {
-  const { port, clients, warnings } = await listen()
-  faults.transfer = true
-  track(connect(port, '127.0.0.1')).write('first')
-  await until(() => clients[0]?.closes.length > 0)
-  expect(clients[0].causes).toEqual(['countLimit'])
-
+test('LINK-3: a socket that is lost in a move closes alone, with a cause', async () => {
+  const { port, clients, warnings, onThreads, onFailure } = await listen()
   const other = track(connect(port, '127.0.0.1'))
-  for (let i = 0; i < 20; i += 1) await echo(other)
-  expect(warnings).toEqual([expect.stringMatching(/^connection closed: no free file descriptor/)])
+  while (onThreads() === 0) await echo(other)
+
+  faults.transfer = 'lost'
+  const socket = track(connect(port, '127.0.0.1'))
+  socket.resume().write('first')
+  await once(socket, 'close')
+  await until(() => clients[1].closes.length > 0)
+
+  expect(clients[1].causes).toEqual(['countLimit'])
+  expect(warnings).toEqual([expect.stringMatching(/the socket was lost/)])
+  await echo(other)
+  expect(onFailure).not.toHaveBeenCalled()
 })
 
-test('a new TLS socket that cannot be transferred is recorded as refused', async () => {
-  const { port, refusals } = await listen({ tls: openTls() })
-  faults.transfer = true
-  track(connect(port, '127.0.0.1'))
-  await until(() => refusals.length > 0)
-  expect(refusals[0]).toMatchObject({ cause: 'countLimit', detail: expect.stringMatching(/file descriptor/) })
+test.each(['refused', 'lost'])('LINK-3: new TLS sockets that are %s leave no count behind', async (fault) => {
+  const clientSockets = { max: 100, open: 0 }
+  const { port, refusals, threads, onThreads } = await listen({ tls: openTls() }, { clientSockets })
+  faults.transfer = fault
+  for (let i = 0; i < 10; i += 1) await once(track(connect(port, '127.0.0.1')).resume(), 'close')
+  await until(() => refusals.length === 10)
+
+  expect(refusals[0]).toMatchObject({ cause: 'countLimit', detail: expect.stringContaining(fault) })
+  expect(threads.hasTime, 'the backlog is empty').toBe(true)
+  expect(onThreads()).toBe(0)
+  expect(clientSockets.open).toBe(0)
+  faults.transfer = undefined
+  await echo(await connectSecurely(port))
+})
+
+test('THREADMEMORY-1: the partial message of a paused WebSocket is charged before the protocol learns of it', async () => {
+  const { port, clients, memory } = await listen({ webSocket: { ...WEB_SOCKET, messageBytesMax: 64 * MIB } })
+  const client = new WebSocket(`ws://127.0.0.1:${port}/`)
+  onTestFinished(() => client.terminate())
+  await once(client, 'open')
+  client.send(frameOf(8))
+  await once(client, 'message')
+  const [{ transport }] = clients
+  const stopReading = vi.spyOn(RingSocket.prototype, 'stopReading').mockImplementation(() => {})
+  onTestFinished(() => stopReading.mockRestore())
+
+  transport.pauseReading()
+  client.send(Buffer.alloc(100_000), { fin: false })
+  await until(() => transport.pendingInputBytes >= 100_000)
+  expect(memory.vhost('orders').bytes.waitingInput).toBeGreaterThanOrEqual(100_000)
+
+  transport.resumeReading()
+  await until(() => memory.shares.waitingInput.bytes === 0)
 })
 
 test("the threads' memory follows their buffers, and falls when the node asks for a collection", async () => {

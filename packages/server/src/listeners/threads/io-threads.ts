@@ -9,7 +9,6 @@ import { type CertificateReloader, everySharedTick } from '@warren/platform'
 import { hasFreeDescriptors } from '@warren/platform/client-sockets'
 import type { Account } from '@warren/resources'
 import type { Endpoints } from '../sockets/proxy-header.ts'
-import { hasDescriptorsForTransfer, TRANSFER_FAILURE } from '../sockets/socket-internals.ts'
 import type { OpenerSettings, Refusal } from '../sockets/socket-opener.ts'
 import type { ListenerTls } from '../sockets/tls-acceptor.ts'
 import { createWaitingBudget } from '../sockets/waiting-sockets.ts'
@@ -30,7 +29,7 @@ const RECALLS_PER_SAMPLE = 100
 /** Enough for a thread to have work until the main thread's next turn. */
 const BACKLOG_MAX = 8
 const TICKET_KEY_BYTES = 48
-/** After a lack of file descriptors or a failed start, plain sockets stay where they are for this long. */
+/** After a failed transfer or a failed start, plain sockets stay where they are for this long. */
 const RETRY_MS = 30_000
 /** Each thread needs some for its event loop, and opens its modules. */
 const START_DESCRIPTORS_PER_THREAD = 16
@@ -39,6 +38,8 @@ export interface IoThreadsOptions {
   readonly count: number
   /** For tests: plain sockets move at once, however quiet the node is. */
   readonly movesAll?: boolean
+  /** Node.js cannot transfer a socket that has been used, so the threads serve only TLS clients. */
+  readonly keepsPlainSockets?: boolean
   readonly account: Account
   readonly log: Log
   /** The main thread's busy time so far. */
@@ -86,7 +87,7 @@ export class IoThreads {
 
   constructor(options: IoThreadsOptions) {
     this.#options = options
-    this.movesAll = options.movesAll === true
+    this.movesAll = options.movesAll === true && options.keepsPlainSockets !== true
     this.#memory = new ThreadMemory(options.account)
     this.#sampled = { atMs: performance.now(), busyMs: options.mainBusyMs() }
     this.#timer = everySharedTick(SAMPLE_MS, () => this.#sample())
@@ -150,9 +151,8 @@ export class IoThreads {
     this.#leastUsed().sockets.open(listener, socket, endpoints, client)
   }
 
-  /** See `ThreadSockets.move`. Also returns undefined, and leaves the socket open, if file descriptors are scarce. */
+  /** See `ThreadSockets.move`. */
   move(listener: number, socket: Socket, client: ThreadClient): RingSocket | undefined {
-    if (!this.#mayTransfer()) return undefined
     return this.#leastUsed().sockets.move(listener, socket, client)
   }
 
@@ -199,12 +199,6 @@ export class IoThreads {
     log.info('I/O threads started', { count })
   }
 
-  #mayTransfer(): boolean {
-    if (hasDescriptorsForTransfer()) return true
-    this.#suspendMoves('connections stay on their threads', 'too few free file descriptors')
-    return false
-  }
-
   #suspendMoves(event: string, reason: string): void {
     this.takesPlainSockets = false
     this.#retryAtMs = performance.now() + RETRY_MS
@@ -222,7 +216,7 @@ export class IoThreads {
       case 'started':
         return
       case 'transferFailed':
-        this.#suspendMoves('connection closed', TRANSFER_FAILURE)
+        this.#suspendMoves('connections stay on their threads', message.reason)
         break
       case 'log':
         this.#options.log[message.level](message.text, message.fields)
@@ -245,7 +239,7 @@ export class IoThreads {
     this.#sampled = now
     this.#memory.hasAlarm = this.#options.hasMemoryAlarm()
     this.#memory.updateInputWindow()
-    if (now.atMs < this.#retryAtMs) return
+    if (now.atMs < this.#retryAtMs || this.#options.keepsPlainSockets === true) return
 
     this.takesPlainSockets = this.#isRunning && (load >= BUSY_LOAD || this.movesAll)
     if (this.movesAll) return

@@ -94,6 +94,10 @@ export class RelayServer implements LinkHandler<ToThread>, RelayHost {
     }
   }
 
+  socketLost(id: number): void {
+    this.link.post({ kind: 'lost', id })
+  }
+
   relay(id: number, socket: OpenSocket, options: ReadOptions): void {
     const relay = new SocketRelay(this, id, socket)
     this.#relays.set(id, relay)

@@ -6,12 +6,7 @@ import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { type Cause, FREED_BYTES_MIN, freeBuffer } from '@warren/kernel'
 import type { DirectWriter, OpenSocket, ReadOptions, SocketEvents } from '../sockets/open-socket.ts'
-import {
-  copiesDuringWrite,
-  hasDescriptorsForTransfer,
-  isTransferable,
-  TRANSFER_FAILURE,
-} from '../sockets/socket-internals.ts'
+import { copiesDuringWrite, hasDescriptorsForTransfer, isTransferable } from '../sockets/socket-internals.ts'
 import { copyShared } from './ring.ts'
 import type { ThreadLink } from './thread-link.ts'
 import {
@@ -277,12 +272,13 @@ export class SocketRelay implements SocketEvents, DirectWriter {
       link.post({ kind: 'returned', id, socket: undefined })
       return
     }
-    if (link.postSocket({ kind: 'returned', id, socket })) {
+    const reason = link.postSocket({ kind: 'returned', id, socket })
+    if (reason === undefined) {
       this.#finish()
       return
     }
-    this.closing('countLimit', TRANSFER_FAILURE) // The socket reports its close.
-    link.post({ kind: 'transferFailed' })
+    link.post({ kind: 'returned', id, socket: undefined })
+    link.post({ kind: 'transferFailed', reason })
   }
 
   #send(kind: number, value = 0): void {

@@ -5,13 +5,15 @@
  * receiver takes it from the port.
  * LINK-2 The main thread never waits for an I/O thread, and always empties its incoming ring. So an I/O thread can
  * block at a full ring, which stops all its reading at once, without a deadlock.
+ * LINK-3 A transfer counts only when its receiver has the socket. If the socket's message is missing or unreadable, the
+ * receiver reports that connection as lost, and the later messages keep their places.
  */
 import type { Socket } from 'node:net'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { Fifo, present } from '@warren/kernel'
 import { transferSocket } from '../sockets/socket-internals.ts'
 import { createRing, type RecordTaker, type RingMemory, RingReader, RingWriter } from './ring.ts'
-import { MESSAGE } from './thread-messages.ts'
+import { MESSAGE, SOCKET } from './thread-messages.ts'
 
 /** The most that one iteration of the event loop takes from a ring, so that timers and other nodes are served too. */
 const READ_RECORDS_MAX = 256
@@ -25,6 +27,8 @@ export interface LinkEnd {
 
 export interface LinkHandler<Incoming> extends RecordTaker {
   message(message: Incoming): void
+  /** LINK-3. Called in place of `message`. */
+  socketLost(id: number): void
   /** The ring has space again, after `trySend` has returned false. */
   drained?(): void
 }
@@ -45,7 +49,7 @@ export function createLinkEnds(newRing: () => RingMemory = createRing): readonly
   ]
 }
 
-export class ThreadLink<Incoming, Outgoing> implements RecordTaker {
+export class ThreadLink<Incoming extends object, Outgoing> implements RecordTaker {
   /** The memory to which `start` of an incoming record refers. */
   readonly incomingBytes: Buffer
   readonly recordBytesMax: number
@@ -56,6 +60,8 @@ export class ThreadLink<Incoming, Outgoing> implements RecordTaker {
   readonly #timing: LinkTiming
   /** The main thread's records without bytes for which the ring had no space. */
   readonly #unsent = new Fifo<readonly [id: number, kind: number, value: number]>()
+  /** LINK-3. The message that was found in the place of a missing one. Its own record is still to come. */
+  #early: Incoming | undefined = undefined
   #isFull = false
   #isPublishScheduled = false
   #isClosed = false
@@ -89,9 +95,30 @@ export class ThreadLink<Incoming, Outgoing> implements RecordTaker {
 
   /** For `RingReader`. */
   take(id: number, kind: number, value: number, start: number, bytes: number): void {
-    if (kind !== MESSAGE) this.#handler.take(id, kind, value, start, bytes)
-    else
-      this.#handler.message(present(receiveMessageOnPort(this.#port), 'LINK-1: a message precedes its record').message)
+    if (kind === MESSAGE) this.#handler.message(present(this.#nextMessage(), 'LINK-1: a message precedes its record'))
+    else if (kind === SOCKET) this.#takeSocket(id)
+    else this.#handler.take(id, kind, value, start, bytes)
+  }
+
+  #nextMessage(): Incoming | undefined {
+    const message = this.#early ?? receiveMessageOnPort(this.#port)?.message
+    this.#early = undefined
+    return message
+  }
+
+  #takeSocket(id: number): void {
+    let message: Incoming | undefined
+    try {
+      message = this.#nextMessage()
+    } catch {
+      message = undefined // Node.js could not rebuild a socket. If it was a later one, its record finds it missing too.
+    }
+    if (message !== undefined && 'socket' in message && 'id' in message && message.id === id) {
+      this.#handler.message(message)
+      return
+    }
+    this.#early = message
+    this.#handler.socketLost(id)
   }
 
   /** Hot path. Sends a record without bytes. */
@@ -129,11 +156,11 @@ export class ThreadLink<Incoming, Outgoing> implements RecordTaker {
     this.send(0, MESSAGE)
   }
 
-  /** Returns false if the socket could not be transferred, and has been closed. */
-  postSocket(message: Outgoing & { readonly socket: Socket }): boolean {
-    if (!transferSocket(this.#port, message)) return false
-    this.send(0, MESSAGE)
-    return true
+  /** Returns the reason if the socket stays on this thread. */
+  postSocket(message: Outgoing & { readonly id: number; readonly socket: Socket }): string | undefined {
+    const failure = transferSocket(this.#port, message)
+    if (failure === undefined) this.send(message.id, SOCKET)
+    return failure
   }
 
   close(): void {

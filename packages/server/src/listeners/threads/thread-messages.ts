@@ -9,6 +9,8 @@ import type { WebSocketOptions } from '../web-socket/web-socket-acceptor.ts'
 
 /** The next message of the port has its place in the order of the records. */
 export const MESSAGE = 1
+/** Likewise for a message with the socket of the record's connection, which may be missing (LINK-3). */
+export const SOCKET = 17
 /**
  * From an I/O thread, the value is the size of the incomplete WebSocket message. To an I/O thread, a record without bytes
  * marks the end of a WebSocket message.
@@ -90,6 +92,8 @@ export type SocketMessage = { readonly id: number } & (
   | { readonly kind: 'closing'; readonly cause: Cause; readonly detail: string }
   /** The connection's last message, unless it has no socket: the thread then keeps the connection. */
   | { readonly kind: 'returned'; readonly socket: Socket | undefined }
+  /** LINK-3. The connection's last message: its socket has left one thread, and has not reached the other. */
+  | { readonly kind: 'lost' }
   /** The connection's last message. */
   | { readonly kind: 'closed'; readonly failure?: SocketFailure | undefined; readonly cause?: Cause | undefined }
 )
@@ -97,8 +101,8 @@ export type SocketMessage = { readonly id: number } & (
 export type FromThread =
   | SocketMessage
   | { readonly kind: 'started' }
-  /** An established client's socket has closed for lack of a file descriptor. */
-  | { readonly kind: 'transferFailed' }
+  /** An established client's socket could not be passed to the other thread. */
+  | { readonly kind: 'transferFailed'; readonly reason: string }
   | { readonly kind: 'refused'; readonly listener: number; readonly refusal: Refusal }
   | { readonly kind: 'clientChain'; readonly listener: number; readonly fingerprints: ReadonlySet<string> }
   | { readonly kind: 'log'; readonly level: 'debug' | 'warn'; readonly text: string; fields: LogFields | undefined }

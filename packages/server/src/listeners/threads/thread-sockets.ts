@@ -8,7 +8,6 @@ import type { Socket } from 'node:net'
 import { assertNever } from '@warren/kernel'
 import type { SocketEvents } from '../sockets/open-socket.ts'
 import type { Endpoints } from '../sockets/proxy-header.ts'
-import { TRANSFER_FAILURE } from '../sockets/socket-internals.ts'
 import type { SocketFacts } from '../sockets/socket-opener.ts'
 import { type RingHost, RingSocket } from './ring-socket.ts'
 import { type LinkEnd, type LinkHandler, type LinkTiming, ThreadLink } from './thread-link.ts'
@@ -19,6 +18,7 @@ import { ADMISSION, type FromThread, PING, READY, type SocketMessage, type ToThr
 const ID_LIMIT = 2 ** 30
 /** Most pauses end with the next turn, and the thread should read ahead during those. */
 const BRIEF_PAUSE_MS = 10
+const LOST = 'the socket was lost on its way to another thread'
 
 /** The main thread's part of a connection whose socket is on an I/O thread. */
 export interface ThreadClient extends SocketEvents {
@@ -36,7 +36,10 @@ export interface ThreadEvents {
   ready(): void
 }
 
-type Entry = { readonly socket: RingSocket; readonly client: ThreadClient; readonly listener: number }
+type Entry = { readonly socket: RingSocket; readonly client: ThreadClient; readonly listener: number } & {
+  /** The client's address, if the socket was passed on before its first byte. */
+  readonly endpoints: Endpoints | undefined
+}
 
 export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
   readonly link: ThreadLink<FromThread, ToThread>
@@ -63,34 +66,35 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
     return this.#entries.size
   }
 
-  /** Passes on a socket that has not been read. */
+  /** Passes on a socket that has not been read, or refuses its client. */
   open(listener: number, socket: Socket, endpoints: Endpoints, client: ThreadClient): void {
-    const { id } = this.add(listener, client)
-    if (this.link.postSocket({ kind: 'accepted', id, listener, socket, endpoints })) {
+    const { id } = this.add(listener, client, endpoints)
+    const failure = this.link.postSocket({ kind: 'accepted', id, listener, socket, endpoints })
+    if (failure === undefined) {
       this.backlog += 1
       return
     }
-    const peer = `${endpoints.peerHost}:${endpoints.peerPort}`
-    const refusal = { event: 'connection refused', peer, reason: TRANSFER_FAILURE, cause: 'countLimit' } as const
-    this.#events.message({ kind: 'refused', listener, refusal })
-    this.message({ kind: 'closed', id })
+    socket.destroy()
+    this.#refuse(id, listener, endpoints, failure)
   }
 
-  /** Passes on a plain socket that is in use. Returns undefined if that has failed, and the socket has closed. */
+  /** Passes on a plain socket that is in use. Returns undefined if the socket stays on the main thread. */
   move(listener: number, socket: Socket, client: ThreadClient): RingSocket | undefined {
-    const ringSocket = this.add(listener, client, true)
-    if (this.link.postSocket({ kind: 'moved', id: ringSocket.id, listener, socket })) return ringSocket
+    const ringSocket = this.add(listener, client)
+    const reason = this.link.postSocket({ kind: 'moved', id: ringSocket.id, listener, socket })
+    if (reason === undefined) return ringSocket
     this.#remove(ringSocket.id)
-    this.#events.message({ kind: 'transferFailed' })
+    this.#events.message({ kind: 'transferFailed', reason })
     return undefined
   }
 
-  add(listener: number, client: ThreadClient, isMoved = false): RingSocket {
+  /** `endpoints` are only for a socket that has not been read. */
+  add(listener: number, client: ThreadClient, endpoints?: Endpoints): RingSocket {
     do this.#lastId = (this.#lastId + 1) % ID_LIMIT
     while (this.#entries.has(this.#lastId))
-    const entry = { socket: new RingSocket(this, this.#lastId, client), client, listener }
+    const entry = { socket: new RingSocket(this, this.#lastId, client), client, listener, endpoints }
     this.#entries.set(this.#lastId, entry)
-    if (isMoved) this.#moved.add(entry)
+    if (endpoints === undefined) this.#moved.add(entry)
     return entry.socket
   }
 
@@ -145,6 +149,9 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
       case 'returned':
         this.#returned(entry, message.socket)
         break
+      case 'lost':
+        this.#lost(entry)
+        break
       case 'closed':
         this.#remove(socket.id)
         socket.closed(message.failure, message.cause)
@@ -152,6 +159,10 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
       default:
         assertNever(message)
     }
+  }
+
+  socketLost(id: number): void {
+    this.message({ kind: 'lost', id })
   }
 
   /** The sockets take turns, because one that finds the ring full again goes to the end. */
@@ -172,19 +183,56 @@ export class ThreadSockets implements LinkHandler<FromThread>, RingHost {
     }
   }
 
-  #returned({ socket: ringSocket, client, listener }: Entry, socket: Socket | undefined): void {
+  #returned(entry: Entry, socket: Socket | undefined): void {
+    const { socket: ringSocket, client, listener } = entry
     const { id } = ringSocket
-    if (socket === undefined) ringSocket.stays(false)
-    else if (ringSocket.isIdle && client.canChangeSocket) {
+    if (socket === undefined) {
+      ringSocket.stays(false)
+      return
+    }
+    if (ringSocket.isIdle && client.canChangeSocket) {
       this.#remove(id)
       ringSocket.left()
       client.returned(socket)
-    } else if (this.link.postSocket({ kind: 'moved', id, listener, socket })) ringSocket.stays(true)
-    else {
-      client.closing('countLimit', TRANSFER_FAILURE)
-      this.#events.message({ kind: 'transferFailed' })
-      this.message({ kind: 'closed', id })
+      return
     }
+
+    // The connection has become busy during the recall, so it can continue only on the I/O thread.
+    const failure = this.link.postSocket({ kind: 'moved', id, listener, socket })
+    if (failure === undefined) ringSocket.stays(true)
+    else {
+      socket.destroy()
+      this.#closeEstablished(entry, failure)
+    }
+  }
+
+  /** LINK-3. Only the connection whose socket has not arrived is closed. */
+  #lost(entry: Entry): void {
+    const { socket, listener, endpoints } = entry
+    if (endpoints === undefined) {
+      this.#closeEstablished(entry, LOST)
+      return
+    }
+    this.#refuse(socket.id, listener, endpoints, LOST)
+    this.backlog -= 1 // The thread sends no `READY` for this socket.
+    this.#events.ready()
+  }
+
+  #refuse(id: number, listener: number, { peerHost, peerPort }: Endpoints, reason: string): void {
+    const refusal = {
+      event: 'connection refused',
+      peer: `${peerHost}:${peerPort}`,
+      reason,
+      cause: 'countLimit',
+    } as const
+    this.#events.message({ kind: 'refused', listener, refusal })
+    this.message({ kind: 'closed', id })
+  }
+
+  #closeEstablished({ socket, client }: Entry, reason: string): void {
+    client.closing('countLimit', reason)
+    this.#events.message({ kind: 'transferFailed', reason })
+    this.message({ kind: 'closed', id: socket.id })
   }
 
   #remove(id: number): void {
