@@ -10,7 +10,7 @@ const LIMITS = { memoryRelative: 1, memoryAbsolute: 300 * MIB, diskFreeBytesMin:
 afterEach(() => void vi.restoreAllMocks())
 
 /** The process takes 100 MiB besides its buffers. Each collection frees the garbage, and takes these times. */
-function start({ wallMs = 0, cpuMs = 0 } = {}) {
+function start({ wallMs = 0, cpuMs = 0, inputMib = 0 } = {}) {
   const node = { nowMs: 0, messageMib: 0, garbageMib: 0, spareMib: 0, isVhostBlocked: false }
   const bufferBytes = () => (node.messageMib + node.garbageMib + node.spareMib) * MIB
   const rss = () => 100 * MIB + bufferBytes()
@@ -39,6 +39,7 @@ function start({ wallMs = 0, cpuMs = 0 } = {}) {
   const vhosts = { sampleMemory() {}, sampleDisk() {}, block() {}, has: () => node.isVhostBlocked }
   const broker = { setWatermark() {}, setAlarm() {} }
   const monitor = new ResourceMonitor({ limits: LIMITS, broker, stores, vhosts, collect })
+  monitor.input = { bytes: inputMib * MIB, limitBytes: 30 * MIB }
   onTestFinished(() => {
     monitor.stop()
     process.memoryUsage = memoryUsage
@@ -72,4 +73,12 @@ test("the purge that ends a vhost's alarm does not block the other vhosts while 
   expect(alarmMsAfter({ messageMib: 0, spareMib: 220, isVhostBlocked: false }, 2_000), 'spare buffers').toBe(0)
   expect(alarmMsAfter({ spareMib: 0 }, 5_000), 'after the release').toBe(0)
   expect(alarmMsAfter({ spareMib: 220 }, 1_000), 'a later shortage that no vhost causes').toBe(1_000)
+})
+
+test.each([
+  [5, 10, 3_000],
+  [5, 0, 10_000],
+  [20, 30, 10_000],
+])('GUARD-4: an excess of %i MiB with %i MiB of partial messages blocks for %i ms', (excessMib, inputMib, alarmMs) => {
+  expect(start({ inputMib })({ spareMib: 200 + excessMib }, 10_000)).toBe(alarmMs)
 })

@@ -134,6 +134,7 @@ export async function startApplication(options: ApplicationOptions): Promise<Res
         definitions.isStarting = true
         ioThreads = createIoThreads(threadPlan, log, services.broker)
         services.resources.threads = ioThreads
+        services.resources.input = services.broker.memory.shares.input
         return services
       },
       createListeners: ({ broker }, fence, onStop) =>

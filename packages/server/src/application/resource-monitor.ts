@@ -131,6 +131,8 @@ const NO_OTHERS: OtherNodes = { alarms: () => new Set(), vhostAlarms: () => [], 
 export class ResourceMonitor {
   /** The node's I/O threads, whose heaps are separate from the main thread's. */
   threads: { readonly usedBytes: number; collectGarbage(): void } | undefined = undefined
+  /** The memory share of partial messages. */
+  input: { readonly bytes: number; readonly limitBytes: number } | undefined = undefined
   readonly #limits: ResourceLimits
   readonly #broker: Pick<Broker, 'setAlarm' | 'setWatermark'>
   readonly #timer: Timer
@@ -391,8 +393,10 @@ export class ResourceMonitor {
     const resident = residentBytes()
     // The runtime takes most of a very low watermark, and no consumer can free it. Counting it would block for good.
     const isVeryLow = limit >= WATERMARK_BYTES_MIN && limit < WORKING_WATERMARK_BYTES_MIN
-    if (this.#usedBytes() + (isVeryLow ? 0 : this.#runtimeBytes) > limit || resident > limit * FRAGMENTED_FACTOR_MAX)
-      return false
+    // GUARD-4 lets blocked publishers keep half of this share, and only the end of the alarm can free that memory.
+    const blockedBytes = Math.min(this.input?.bytes ?? 0, (this.input?.limitBytes ?? 0) / 2)
+    const neededBytes = this.#usedBytes() - blockedBytes + (isVeryLow ? 0 : this.#runtimeBytes)
+    if (neededBytes > limit || resident > limit * FRAGMENTED_FACTOR_MAX) return false
     const sinceMs = this.#shortSinceMs
     if (sinceMs !== undefined && Date.now() - sinceMs >= FRAGMENTED_AFTER_MS) this.#fragmentedBytes = resident
     return resident <= this.#fragmentedBytes
