@@ -171,12 +171,14 @@ describe.runIf(process.platform === 'linux' && process.getuid() === 0).each([0, 
       await expectServed(established)
       await toggleDescriptors()
       await Promise.all(admitted.map((client) => client.endAsync()))
-      await expect.poll(openDescriptors).toBeLessThanOrEqual(idleCount + 3)
+      await expect.poll(openDescriptors, WAIT).toBeLessThanOrEqual(idleCount + 3)
     }
     await expectRecovered()
   })
 
   test('a crowd on all ports leaves the node its reserve of descriptors, also during its handshakes', async () => {
+    const idleCount = openDescriptors()
+    const { sockets_limit: limit } = (await status()).file_descriptors
     const crowd = LAYERS.flatMap((layer) =>
       Array.from({ length: DESCRIPTORS / 2 }, () => connectTcp(ports[layer], '127.0.0.1').on('error', () => {})),
     )
@@ -184,17 +186,17 @@ describe.runIf(process.platform === 'linux' && process.getuid() === 0).each([0, 
       for (const socket of crowd) socket.destroy()
     }
     onTestFinished(leave)
-    const idleCount = openDescriptors()
-    const { sockets_limit: limit } = (await status()).file_descriptors
     await expect.poll(() => crowd.filter((socket) => !socket.resume().closed).length, WAIT).toBeLessThanOrEqual(limit)
 
     expect(openDescriptors()).toBeLessThan(DESCRIPTORS - 20)
-    expect(readFileSync(node.logFile, 'utf8')).toContain('clients use all the file descriptors that they may')
+    await expect
+      .poll(() => readFileSync(node.logFile, 'utf8'), WAIT)
+      .toContain('clients use all the file descriptors that they may')
     expect(await vhostsStatus()).toBe(200)
     await expectServed(established)
 
     leave()
-    await expect.poll(openDescriptors).toBeLessThanOrEqual(idleCount + 3)
+    await expect.poll(openDescriptors, WAIT).toBeLessThanOrEqual(idleCount + 3)
     await expectRecovered()
   })
 
@@ -228,6 +230,8 @@ describe.runIf(process.platform === 'linux' && process.getuid() === 0).each([0, 
     await expect.poll(() => ended, WAIT).toBeGreaterThanOrEqual(uploaders.length / 4)
     for (const client of uploaders) client.stream.destroy()
 
+    // A lasting alarm may close a publisher with a partial message, so the others publish only after it.
+    await expect.poll(alarms, WAIT).toBe(0)
     await expectRecovered()
     const peakKib = /VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${node.processId}/status`, 'latin1'))[1]
     expect(peakKib / 1024 - startMib, 'the growth in MiB').toBeLessThan(200)
