@@ -53,6 +53,7 @@ const THREAD_FILES = [
   'packages/platform/src/tls/',
 ]
 const THREAD_MEMORY_FILES = ['packages/server/src/listeners/threads/', 'packages/session/src/transport/']
+const EXHAUSTION_FILES = ['packages/server/src/listeners/', 'packages/server/src/application/resource-monitor.ts']
 /** With the protocols' tests, these cover what a node with I/O threads does differently. */
 const SOCKET_TESTS = [
   ...['clients', 'external', 'handshakes'].map((name) => `conformance/tls/${name}`),
@@ -183,6 +184,8 @@ function processSteps(): JobStep[] {
     ...shards,
     onGroup,
     ...onThreads,
+    // The test sets the number of I/O threads itself.
+    slowTests('exhaustion', 'test/cluster/exhaustion.test.ts', { ...WITH_NODES, seconds: 120, when: EXHAUSTION_FILES }),
     slowTests('manual', '--project manual', {
       ...WITH_NODES,
       seconds: 70,
