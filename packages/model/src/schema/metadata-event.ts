@@ -20,13 +20,28 @@ import type { SitesRecord } from './sites/site.ts'
 
 export type QueueDeletedReason = 'deleted' | 'nodeDown' | 'connectionClosed' | 'memberRemoved'
 
+/** Whether the leader of a changed queue has changed, and why. */
+export type QueueChangeCause =
+  | 'sameLeader'
+  /** A failover, a transfer or a recovery has chosen another replica. */
+  | 'promotion'
+  /** The target of a planned move leads. The same command may have put it into the sync set. */
+  | 'move'
+  /** A policy or the leader's removal has promoted a replica that may lack confirmed messages. */
+  | 'outOfSyncPromotion'
+
 export type MetadataEvent =
   | { readonly kind: 'queueDeclared'; readonly queue: QueueRecord }
   /**
    * The leader, epoch, replicas, state, policy or settings changed, or `changeQueue` changed the name or arguments. See
    * also `nodeUp`.
    */
-  | { readonly kind: 'queueChanged'; readonly queue: QueueRecord; readonly before: QueueRecord }
+  | {
+      readonly kind: 'queueChanged'
+      readonly queue: QueueRecord
+      readonly before: QueueRecord
+      readonly cause: QueueChangeCause
+    }
   | { readonly kind: 'queueDeleted'; readonly queue: QueueRecord; readonly reason: QueueDeletedReason }
   | { readonly kind: 'exchangeDeclared'; readonly exchange: ExchangeRecord }
   /** The exchange's policy changed, and with it the derived settings. */

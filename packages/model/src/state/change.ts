@@ -35,6 +35,7 @@ import type {
 import type { SitesRecord } from '../schema/sites/site.ts'
 import { withoutSurplusStandbys } from '../standby/standby-set.ts'
 import { withParted } from './parted.ts'
+import { queueChangeCause } from './queue-change-cause.ts'
 import { type MetadataState, parameterKey, permissionKey, topicPermissionKey } from './state.ts'
 
 export class Change {
@@ -155,7 +156,7 @@ export class Change {
     // A policy that reorders the queue changes `former`, which is the only part of its size that can change here.
     if (before.former !== queue.former) this.state.totals.add(queue.vhost, replacementBytes(queueBytes, before, queue))
     this.state.queueReplaced(before, node)
-    this.#routed({ kind: 'queueChanged', queue, before })
+    this.#routed({ kind: 'queueChanged', queue, before, cause: queueChangeCause(this.state, before, queue) })
   }
 
   /** Replaces `before`, possibly under another name. */
@@ -165,7 +166,7 @@ export class Change {
     this.#topology(queue.vhost).renameQueue(node, queue)
     this.state.totals.add(queue.vhost, replacementBytes(queueBytes, before, queue))
     this.state.queueReplaced(before, node)
-    this.#routed({ kind: 'queueChanged', queue, before })
+    this.#routed({ kind: 'queueChanged', queue, before, cause: queueChangeCause(this.state, before, queue) })
   }
 
   /** The queue's bindings must have been removed. */
