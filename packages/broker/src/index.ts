@@ -82,8 +82,12 @@ export type { MessagePeek, PeekedMessage } from './queues/leader/browsing/messag
 export type { ContentTest, MessageScan } from './queues/leader/browsing/message-scan.ts'
 export { INDEX_MARGIN } from './queues/leader/indexes/index-reservations.ts'
 export { addToSums, type LeaderQueue, type ObservedQueue } from './queues/leader/leader-queue.ts'
-export { handleOf, type LocalHandle, publishUnitsOf } from './queues/leader/local-handle.ts'
-export type { LocalQueue } from './queues/leader/local-queue.ts'
+export {
+  handleOf,
+  type LocalHandle,
+  type OpenQueue as LocalQueue,
+  publishUnitsOf,
+} from './queues/leader/local-handle.ts'
 export { UNACKED_SPANS_MAX, wasUnacked } from './queues/leader/pump/counted-messages.ts'
 export type { DepartureListener, DepartureQueue, WatchEndings } from './queues/leader/pump/machine-host.ts'
 export type { QueueWaits } from './queues/leader/pump/message-waits.ts'

@@ -28,7 +28,7 @@ import { SteppedCluster, type SteppedNode, type SteppedOptions } from '../../sim
 import type { ConfirmParts } from '../src/confirm-parts.ts'
 import type { ConsumeOptions, ConsumerHandle, ConsumerSink, GotMessage, QueueError } from '../src/queue-operations.ts'
 import type { QueueHandle } from '../src/queues/directory/message-dispatcher.ts'
-import { handleOf } from '../src/queues/leader/local-handle.ts'
+import type { OpenQueue } from '../src/queues/leader/local-handle.ts'
 import { LocalQueue } from '../src/queues/leader/local-queue.ts'
 
 export const VHOST = '/' as VhostName
@@ -127,8 +127,8 @@ export class QueueCluster extends SteppedCluster {
     return texts
   }
 
-  publish(node: string, queues: readonly (QueueHandle | LocalQueue)[], text: string, options: PublishOptions = {}) {
-    const targets = queues.map((queue) => (queue instanceof LocalQueue ? handleOf(queue) : queue))
+  publish(node: string, queues: readonly (QueueHandle | OpenQueue)[], text: string, options: PublishOptions = {}) {
+    const targets = queues.map((queue) => (queue instanceof LocalQueue ? queue.handle : queue))
     const content = contentWith(text.padEnd(options.bytes ?? 32), options)
     const { dispatcher } = this.node(node).directory
     const { tracker, persistent = true } = options

@@ -107,7 +107,8 @@ export class StandbyMember {
         turn: this.turn,
         dormantAfterMs,
         openLane: () => this.lane,
-        registry: () => ({ hold: awake, replicas }),
+        replicas,
+        roles: () => ({ openReplica: awake }),
       }),
     )
     this.replicas.capacity.resources = () => ({ ...this.resources })

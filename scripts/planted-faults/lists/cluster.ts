@@ -262,7 +262,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/drops-recovered-messages-before-the-leader-connects',
     file: 'packages/broker/src/queues/directory/roles/unclaimed-messages.ts',
-    original: '!this.#isConnected(leader)',
+    original: '!this.#dependencies.isConnected(leader)',
     faulty: 'false',
     test: 'packages/broker/src/queues/directory/roles/stray-messages.test.ts',
   },

@@ -32,7 +32,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/opens-a-stream-before-it-steps-down',
     file: 'packages/broker/src/queues/directory/roles/mirror-registry.ts',
-    original: 'if (local !== undefined && local.epoch < epoch) return false',
+    original: "if (entry?.role === 'leader' && entry.record.epoch < epoch) return false",
     faulty: '',
     test: 'packages/broker/src/queues/directory/roles/mirror-registry.test.ts',
   },
@@ -162,9 +162,9 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/removed-mirror-drops-the-last-copy',
-    file: 'packages/broker/src/queues/directory/roles/mirror-registry.ts',
-    original: ' || awaitsRelease(queue, this.nodeId)) return',
-    faulty: ') return',
+    file: 'packages/broker/src/queues/directory/roles/role-transitions.ts',
+    original: 'if (awaitsRelease(record, this.#parts.nodeId)) return',
+    faulty: '',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
   {
@@ -207,8 +207,8 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/returning-leader-trusts-its-delivery-marks',
-    file: 'packages/broker/src/queues/directory/roles/queue-roles.ts',
-    original: 'hasLedSince(queue.epoch, record)',
+    file: 'packages/broker/src/queues/directory/roles/role-transitions.ts',
+    original: 'hasLedSince(epoch, record)',
     faulty: 'true',
     test: 'packages/broker/src/queues/leader/takeover/interim-leader.test.ts',
   },
@@ -424,7 +424,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/converted-queue-keeps-transient-messages-in-memory',
     rules: ['BACKLOG-1'],
-    file: 'packages/broker/src/queues/directory/roles/queue-roles.ts',
+    file: 'packages/broker/src/queues/directory/roles/role-transitions.ts',
     original: 'this.#backlogs.converting(record.uid)',
     faulty: '{}',
     test: 'packages/broker/src/queues/leader/changed-queue.test.ts',

@@ -14,7 +14,6 @@ import { isBelowMinimum, type QueueRecord, SCHEDULE_QUEUE } from '@warren/model'
 import type { PartFailure } from '../confirm-parts.ts'
 import type { QueueDirectory } from '../queues/directory/queue-directory.ts'
 import type { LocalHandle } from '../queues/leader/local-handle.ts'
-import { handleOf } from '../queues/leader/local-handle.ts'
 import { ScheduleIndex } from './schedule-index.ts'
 
 const RETRY_MS = 200
@@ -117,7 +116,7 @@ export class ScheduleRequests {
   #withLeader(uid: QueueUid, use: (queue: LocalHandle | undefined) => void): void {
     this.#dependencies.metadata.barrier((error) => {
       const queue = error === undefined ? this.#directory.localQueue(uid) : undefined
-      use(queue && handleOf(queue))
+      use(queue?.handle)
     })
   }
 

@@ -28,7 +28,11 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
     'a-lagging-replica-trusts-its-watermark': ['record.syncSet.includes(node)', 'true', 'SLEEP-2', 'REPLICA-4'],
   }),
   ...faultsIn(AREA, `${QUEUES}/directory/roles/mirror-registry.ts`, SCRIPTED, {
-    'a-session-opens-beside-a-dormant-leader': [' ?? this.#options.dormantQueue(uid)?.record', '', 'VISIT-6'],
+    'a-session-opens-beside-a-dormant-leader': [
+      'entry.record.epoch < epoch',
+      '!entry.isDormant && entry.record.epoch < epoch',
+      'VISIT-6',
+    ],
     'a-mirror-does-not-ask-for-a-session': ['if (!replica.hasSession) this', 'if (false) this', 'SLEEP-3'],
   }),
   ...faultsIn(AREA, `${QUEUES}/mirror/mirror-leader.ts`, SCRIPTED, {

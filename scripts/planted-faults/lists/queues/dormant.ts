@@ -37,12 +37,8 @@ export const DORMANT_FAULTS: readonly PlantedFault[] = [
       'DORMANT-2',
     ],
   }),
-  ...faultsIn('dormant', `${QUEUES}/directory/queue-parts.ts`, SCRIPTED, {
-    'compaction-ignores-dormant-queues': [
-      ' ?? this.dormant.find(uid) // Dormant queues hold messages too.',
-      '',
-      'DORMANT-7',
-    ],
+  ...faultsIn('dormant', `${QUEUES}/directory/roles/role-table.ts`, SCRIPTED, {
+    'compaction-ignores-dormant-queues': [' ?? entry.dormant', '', 'DORMANT-7'],
   }),
   ...faultsIn('dormant', `${LOCAL}/dormant/open-queue-memory.ts`, MEMORY, {
     'no-queue-sleeps-early': ['return queue.bytes + replica.bytes > queue.limitBytes / 2', 'return false', 'OPENING-1'],

@@ -48,8 +48,8 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('indexes', `${QUEUES}/directory/queue-parts.ts`, REUSE_TEST, {
     'compaction-revives-a-replaced-message': [
-      'replica.positionOf(index) !== position',
-      '!replica.holds(index)',
+      'messages.positionOf(index) !== position',
+      '!messages.holds(index)',
       'COMPACT-3',
     ],
   }),

@@ -13,10 +13,16 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
     'promotes-a-mirror-with-a-gap': ['replica.wouldGetGap(alive)', 'false', 'DEFERRED-1'],
   }),
   ...faultsIn('moves', `${QUEUES}/directory/roles/mirror-registry.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
-    'promotes-a-new-mirror-with-a-gap': ['isInSync && recovered === undefined', 'false', 'DEFERRED-4'],
     'promotes-a-joining-mirror-with-a-gap': [' || replica.wasSynchronised', '', 'DEFERRED-1'],
-    'promotes-a-mirror-between-two-slices': ['this.#deferred.finish(uid)', '', 'DEFERRED-5'],
-    'follows-a-leader-between-two-slices': ['?.epoch) this.#deferred.finish(record.uid)', '?.epoch) {}', 'DEFERRED-5'],
+  }),
+  ...faultsIn('moves', `${QUEUES}/directory/roles/role-transitions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
+    'promotes-a-new-mirror-with-a-gap': ['isInSync && recovered === undefined', 'false', 'DEFERRED-4'],
+    'promotes-a-mirror-between-two-slices': ['deferred.finish(uid)', '', 'DEFERRED-5'],
+    'follows-a-leader-between-two-slices': [
+      '?.epoch) mirrors.deferred.finish(record.uid)',
+      '?.epoch) {}',
+      'DEFERRED-5',
+    ],
   }),
   ...faultsIn('moves', `${QUEUES}/mirror/deferred-sessions.ts`, `${QUEUES}/mirror/planned-moves.test.ts`, {
     'does-not-wait-for-the-metadata': [' && nowMs >= session.mayJoinUntilMs', '', 'DEFERRED-1'],

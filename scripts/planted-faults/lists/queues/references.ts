@@ -26,7 +26,7 @@ export const REFERENCE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('references', `${QUEUES}/remote/resend/resend-buffers.ts`, SCRIPTED, {
     'releases-content-for-a-former-leader': ['deleted?.epoch !== epoch', 'deleted === undefined', 'RESEND-3'],
   }),
-  ...faultsIn('references', `${QUEUES}/directory/roles/queue-roles.ts`, SCRIPTED, {
-    'releases-content-at-deletion': ['mirrors.isLeaving(uid)', 'false', 'REFERENCE-4'],
+  ...faultsIn('references', `${QUEUES}/directory/roles/role-transitions.ts`, SCRIPTED, {
+    'releases-content-at-deletion': ['this.#leaving.has(uid)', 'false', 'REFERENCE-4'],
   }),
 ]

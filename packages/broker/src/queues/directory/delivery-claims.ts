@@ -26,7 +26,7 @@ import type { Clock, Log, LogIndex, NodeId, QueueUid, Timers } from '@warren/ker
 import type { QueueRecord, QueueSettings } from '@warren/model'
 import type { Claim } from '../../queue-operations.ts'
 import type { Turn } from '../../turn.ts'
-import { handleOf } from '../leader/local-handle.ts'
+import type { OpenQueue } from '../leader/local-handle.ts'
 import type { LocalQueue } from '../leader/local-queue.ts'
 import { CLAIM_COST } from '../leader/takeover/claimed-messages.ts'
 import { ClaimsView } from '../leader/views/cluster-views.ts'
@@ -78,7 +78,7 @@ export class DeliveryClaims {
   }
 
   /** CLAIM-1. The queue was opened here with the messages of an earlier leader. */
-  collect(queue: LocalQueue): void {
+  collect(queue: OpenQueue): void {
     if (!needsClaims(queue.record.settings)) return
     const { timers, turn } = this.#options
     const view = new ClaimsView(queue)
@@ -107,9 +107,9 @@ export class DeliveryClaims {
   }
 
   /** Returns the number of messages that the holder has claimed. */
-  #claimFor(holder: DeliveryHolder, queue: LocalQueue, view: ClaimsView): number {
+  #claimFor(holder: DeliveryHolder, queue: OpenQueue, view: ClaimsView): number {
     const claims: Claim[] = []
-    holder.claim(handleOf(queue), claims)
+    holder.claim(queue.handle, claims)
 
     let count = 0
     for (const claim of claims) {

@@ -158,11 +158,11 @@ test('a sync of the log is passed on to the mirrors, and its confirms are sent w
 test('a queue that waits for its slice is opened for a client, and for a peer', async () => {
   const { record, calls, watch, directory } = await open({ nodeId: B })
   directory.open()
-  watch('roles', QueueRoles.prototype, 'openIfWaiting')
+  watch('roles', QueueRoles.prototype, 'find')
   calls.length = 0
   directory.get(record)
   directory.localQueue(record.uid)
-  expect(calls).toEqual(['roles.openIfWaiting', 'roles.openIfWaiting'])
+  expect(calls).toEqual(['roles.find', 'roles.find'])
 })
 
 test('a queue of another node has one handle, and can be neither opened nor restored here', async () => {

@@ -26,8 +26,7 @@ import type { DormantQueues } from '../leader/dormant/dormant-queues.ts'
 import { DormantView } from '../leader/dormant/dormant-view.ts'
 import type { DormantTotals } from '../leader/dormant-queue.ts'
 import type { ObservedQueue } from '../leader/leader-queue.ts'
-import type { LocalHandle } from '../leader/local-handle.ts'
-import { handleOf } from '../leader/local-handle.ts'
+import type { LocalHandle, OpenQueue } from '../leader/local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from '../leader/local-queue.ts'
 import type { DepartureListener } from '../leader/pump/machine-host.ts'
 import { RestoreSink } from '../leader/views/backup-views.ts'
@@ -77,7 +76,6 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   readonly standby: QueueStandby
   readonly #metadata: MetadataAccess
   readonly #parts: QueueParts
-  #generation = 1
 
   constructor(options: QueueDirectoryOptions) {
     this.account = options.account
@@ -104,7 +102,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
    * Increases when a handle may be outdated, or its `isDown` may have changed. Callers that cache handles compare it.
    */
   get generation(): number {
-    return this.#generation
+    return this.#parts.table.generation
   }
 
   get links(): PeerConnections {
@@ -117,7 +115,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** The number of the remote queues that have a handle. */
   get remoteCount(): number {
-    return this.#parts.remote.size
+    return this.#parts.table.remotes.size
   }
 
   get streams(): Streams {
@@ -139,16 +137,14 @@ export class QueueDirectory implements ServedQueues, LedQueues {
    * discards publishes, as if the deletion had come a moment later.
    */
   get(record: QueueRecord): QueueHandle {
-    if (isStream(record)) return this.#parts.streams.get(record)
-    this.#parts.roles.openIfWaiting(record.uid)
-    const local = this.#parts.local.handle(record.uid)
-    if (local !== undefined) return local
-    const known = this.#parts.remote.find(record.uid)
+    const { streams, roles, local, remote } = this.#parts
+    if (isStream(record)) return streams.get(record)
+    const entry = roles.find(record.uid)
+    const known = entry?.role === 'leader' ? entry : remote.find(record.uid)
     if (known !== undefined) return known
     const current = this.#metadata.current.queueByUid(record.uid)
-    if (current === undefined) return this.#parts.local.gone(record)
-    if (this.#parts.leadership.covers(current)) return this.#parts.roles.lead(current)
-    return this.#parts.remote.open(current)
+    if (current === undefined) return local.gone(record)
+    return roles.transitions.lead(current) ?? roles.transitions.becomeRemote(current)
   }
 
   /** As `QueueRoles.isIdle`. */
@@ -162,28 +158,24 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /** Finds, opens or wakes a queue that this node leads. It may fall asleep in any later turn (DORMANT-1). */
-  localQueue(uid: QueueUid): LocalQueue | undefined {
-    this.#parts.roles.catchUp(uid)
-    return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awake()
+  localQueue(uid: QueueUid): OpenQueue | undefined {
+    return this.localHandle(uid)?.awake()
   }
 
   /** Hot. */
   queueForPeer(uid: QueueUid): LocalQueue | undefined {
-    this.#parts.roles.catchUp(uid)
-    return this.#parts.local.find(uid) ?? this.localHandle(uid)?.awakeForPeer()
+    const handle = this.localHandle(uid)
+    return handle?.queue ?? handle?.awakeForPeer()
   }
 
-  /** As `get`, for a queue that this node leads. */
+  /** Hot. As `get`, for a queue that this node leads. After a stop, it finds only the open queues. */
   localHandle(uid: QueueUid): LocalHandle | undefined {
-    this.#parts.roles.catchUp(uid)
-    const open = this.#parts.local.find(uid)
-    if (open !== undefined || !this.#parts.isOpen) return open && handleOf(open)
-    this.#parts.roles.openIfWaiting(uid)
-    const known = this.#parts.local.handle(uid)
-    if (known !== undefined) return known
+    const { roles, table, isOpen } = this.#parts
+    if (!isOpen) return table.openQueues.get(uid)?.handle
+    const entry = roles.find(uid)
+    if (entry?.role === 'leader') return entry
     const record = this.#metadata.current.queueByUid(uid)
-    if (record === undefined || isStream(record)) return undefined
-    return this.#parts.leadership.covers(record) ? this.#parts.roles.lead(record) : undefined
+    return record === undefined || isStream(record) ? undefined : roles.transitions.lead(record)
   }
 
   /** The figures of a queue that this node leads. A dormant queue is not woken. */
@@ -195,7 +187,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   /** The messages of a queue or stream that this node leads, and otherwise 0. It opens and wakes nothing. */
   messageCountOf(record: QueueRecord): number {
     if (isStream(record)) return this.streams.ledMessageCount(record.uid)
-    return this.#parts.local.handle(record.uid)?.messageCount ?? 0
+    return this.#parts.table.leader(record.uid)?.messageCount ?? 0
   }
 
   /** A scan of a queue that this node leads. A dormant queue is not woken. */
@@ -211,18 +203,15 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** The open queues, and the dormant ones that `DormantBacklogs` lists. The caller may pause between two of them. */
   *observeActive(): Iterable<ObservedQueue> {
-    for (const uid of [...this.#parts.local.uids(), ...this.counts.dormantBacklogs.queues]) {
-      const queue = this.#parts.local.handle(uid)?.isClosed === false ? this.observe(uid) : undefined
+    for (const uid of [...this.#parts.table.openQueues.keys(), ...this.counts.dormantBacklogs.queues]) {
+      const queue = this.#parts.table.leader(uid)?.isClosed === false ? this.observe(uid) : undefined
       if (queue !== undefined) yield queue
     }
   }
 
   /** The handles of the open and the dormant queues. Returns a copy. */
   localHandles(): readonly LocalHandle[] {
-    const handles: LocalHandle[] = []
-    for (const queue of this.#parts.local.all()) handles.push(handleOf(queue))
-    for (const handle of this.#parts.dormant.handles()) handles.push(handle)
-    return handles
+    return [...Array.from(this.localQueues(), ({ handle }) => handle), ...this.#parts.table.dormantLeaders()]
   }
 
   /** Opens a transient queue that is not in the metadata, until `closeUnlisted` or until a snapshot is restored. */
@@ -231,7 +220,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   closeUnlisted(unlisted: UnlistedQueue): void {
-    const queue = this.#parts.local.find(unlisted.uid)
+    const queue = this.#parts.table.openQueues.get(unlisted.uid)
     if (queue === unlisted && !queue.isClosed) this.#parts.local.close(queue, 'queueDeleted')
     this.changed()
   }
@@ -284,8 +273,8 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   /** The open queues that this node leads. */
-  localQueues(): Iterable<LocalQueue> {
-    return this.#parts.local.all()
+  localQueues(): Iterable<OpenQueue> {
+    return this.#parts.table.openQueues.values()
   }
 
   get dormant(): Pick<DormantQueues, 'size' | 'counts' | 'visits' | 'find' | 'all'> {
@@ -299,7 +288,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
       if (members.length > 0) byQueue.set(uid, members)
     }
 
-    for (const { uid, mirrors } of this.#parts.local.all()) add(uid, mirrors?.formerMembers)
+    for (const { uid, mirrors } of this.localQueues()) add(uid, mirrors?.formerMembers)
     for (const { uid, replication } of this.#parts.dormant.all()) add(uid, replication?.formerMembers.all)
     return byQueue
   }
@@ -309,7 +298,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   get openCount(): number {
-    return this.#parts.local.openCount
+    return this.#parts.table.openQueues.size
   }
 
   /** The totals of all queues that this node has led since it started. */
@@ -319,7 +308,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** This node's replica of a queue that another node leads. A dormant replica is not woken. */
   replica(uid: QueueUid): Replica | DormantReplica | undefined {
-    return this.#parts.mirrors.replica(uid)
+    return this.#parts.table.replica(uid)
   }
 
   /** How far each peer lags in the quorum queues and streams that this node leads. */
@@ -340,13 +329,13 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     return this.#parts.mirrors.references
   }
 
-  get replicas(): Pick<ReplicaTable, 'counts' | 'dormantCount' | 'findDormant'> {
+  get replicas(): Pick<ReplicaTable, 'counts' | 'dormantCount'> {
     return this.#parts.mirrors.replicas
   }
 
   /** Whether this node has the message, in a queue, in a replica, or unclaimed. Only for checks: O(recovered). */
   holds(uid: QueueUid, index: LogIndex): boolean {
-    const queue = this.#parts.local.find(uid) ?? this.#parts.dormant.find(uid) ?? this.#parts.mirrors.replica(uid)
+    const queue = this.#parts.table.messagesOf(uid)
     return queue === undefined ? this.#parts.unclaimed.find(uid)?.indexes.includes(index) === true : queue.holds(index)
   }
 
@@ -362,9 +351,9 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** The position of this node's log of the queue. A dormant queue is not woken. */
   logPosition(uid: QueueUid): LogPosition {
-    const { local, dormant, mirrors, unclaimed } = this.#parts
-    const isLeader = (local.find(uid) ?? dormant.find(uid)) !== undefined
-    const stored = isLeader ? 'leader' : (mirrors.replica(uid)?.storedRuns() ?? unclaimed.find(uid)?.indexes)
+    const entry = this.#parts.table.get(uid)
+    if (entry?.role === 'leader') return logPositionOf(this.messageLog, uid, 'leader')
+    const stored = entry?.role === 'replica' ? entry.storedRuns() : this.#parts.unclaimed.find(uid)?.indexes
     return logPositionOf(this.messageLog, uid, stored)
   }
 
@@ -384,7 +373,7 @@ export class QueueDirectory implements ServedQueues, LedQueues {
 
   /** The number of messages in this node's mirror of the queue. */
   replicaSize(uid: QueueUid): number {
-    return this.#parts.mirrors.replica(uid)?.size ?? 0
+    return this.#parts.table.replica(uid)?.size ?? 0
   }
 
   epochState(uid: QueueUid, epoch: number): 'toCome' | 'over' | 'deleted' {
@@ -423,6 +412,6 @@ export class QueueDirectory implements ServedQueues, LedQueues {
   }
 
   changed(): void {
-    this.#generation += 1
+    this.#parts.table.changed()
   }
 }

@@ -24,7 +24,7 @@ test('a dormant queue changes its leader, keeps its message, and falls asleep ag
   expect(b.replica(uid)).toBeUndefined()
 
   await cluster.pass(4_000)
-  expect(a.replicas.findDormant(uid)?.size).toBe(1)
+  expect(a.replica(uid)).toMatchObject({ isDormant: true, size: 1 })
   expect(b.dormant.find(uid)?.size).toBe(1)
   expect(cluster.record('b', uid).syncSet).toHaveLength(2)
 })

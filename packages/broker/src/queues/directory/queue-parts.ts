@@ -1,37 +1,33 @@
 /**
  * Assembles the parts behind a `QueueDirectory`, connects them to the metadata, the message log and the lanes, and runs
  * their periodic work until the application stops.
+ *
+ * The parts form layers in the order of their construction. Each receives the node's `Settings` and the earlier parts
+ * that it uses. It reaches later parts only through `#lookups`, except that the three parts which hold a publish
+ * (`WaitingPublishes`, `MessageDispatcher` and `ResendBuffers`) pass it to each other.
  */
 
-import type { MetadataAccess } from '@warren/cluster'
 import {
   afterOnSharedTick,
-  type Clock,
   type LogIndex,
   type NodeId,
   type Position,
   type QueueUid,
   type Timer,
-  type Timers,
   type VhostName,
 } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { slotOf } from '@warren/queue'
-import type { Account } from '@warren/resources'
 import { LimitTable, StorageQuotas, StoredTotals, TransitMemory } from '@warren/resources'
-import type { MessageLog } from '@warren/storage'
 import { UnroutableBudget } from '../../dead-letters/unroutable-budget.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
-import type { Turn } from '../../turn.ts'
 import { ExtensionHook } from '../deduplication/extension-hook.ts'
 import { DormantQueues } from '../leader/dormant/dormant-queues.ts'
 import type { LocalHandle } from '../leader/local-handle.ts'
 import { LocalPublisher } from '../leader/local-publisher.ts'
-import type { LocalQueue } from '../leader/local-queue.ts'
 import { LocalQueues } from '../leader/local-queues.ts'
-import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import { PeerConnections } from '../remote/peers/peer-connections.ts'
-import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
+import type { ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
 import { keepUnreplicated } from '../remote/resend/keep-unreplicated.ts'
@@ -48,6 +44,7 @@ import { DamageHandler } from './roles/damage-handler.ts'
 import { MirrorRegistry } from './roles/mirror-registry.ts'
 import { OwnLeadership } from './roles/own-leadership.ts'
 import { QueueRoles } from './roles/queue-roles.ts'
+import { RoleTable } from './roles/role-table.ts'
 import { SummaryLog } from './roles/summary-log.ts'
 import { UnclaimedMessages } from './roles/unclaimed-messages.ts'
 import { NO_STREAMS, type StreamPlugin } from './stream-plugin.ts'
@@ -61,19 +58,19 @@ const MAINTENANCE_MS = 1_000
 const STALL_MS = 250
 const NO_WAKE = 'memory for open queues is used up: refusing or blocking requests that wake a queue'
 
+/** The node's services and configuration. They include no part. */
+type Settings = Omit<QueueDirectoryOptions, 'recovered'> & { readonly incarnation: number }
+
 /** The directory is incomplete until the parts exist, so no part may use it during construction. */
 interface Directory extends ServedQueues, LedQueues {
-  readonly generation: number
   get(record: QueueRecord): QueueHandle
-  localQueue(uid: QueueUid): LocalQueue | undefined
   localHandle(uid: QueueUid): LocalHandle | undefined
-  isIdle(record: QueueRecord): boolean
-  changed(): void
   awaitLanes(nodes: readonly NodeId[], done: () => void): void
 }
 
 export class QueueParts {
   readonly extensionHook = new ExtensionHook()
+  readonly table = new RoleTable()
   readonly dispatcher: MessageDispatcher
   readonly publishing: PublishingDependencies
   readonly claims: DeliveryClaims
@@ -93,127 +90,73 @@ export class QueueParts {
   readonly roles: QueueRoles
   readonly streams: StreamPlugin
   readonly unroutable: UnroutableBudget
-  readonly #waiting: WaitingPublishes
+  readonly waiting: WaitingPublishes
   readonly #directory: Directory
-  readonly #account: Account
-  readonly #commits: CommitService | undefined
-  readonly #messageLog: MessageLog
-  readonly #turn: Turn
-  readonly #clock: Clock
-  readonly #timers: Timers
-  readonly #nodeId: NodeId
-  readonly #metadata: MetadataAccess
-  readonly #transactions: QueueDirectoryOptions['transactions']
+  readonly #settings: Settings
   readonly #unsubscribe: (() => void)[] = []
   #maintenance: Timer | undefined = undefined
   #stalledMs = 0
   #isOpen = false
   #isStopped = false
 
-  constructor(options: QueueDirectoryOptions, directory: Directory) {
-    const { recovered, ...settings } = options // The parts must not keep the recovered messages in memory.
-    const { nodeId, metadata, messageLog, turn, clock, limits = new LimitTable(metadata) } = options
+  constructor({ recovered, ...options }: QueueDirectoryOptions, directory: Directory) {
+    const { nodeId, metadata, messageLog, turn, clock, account, refusals, limits = new LimitTable(metadata) } = options
+    const incarnation = options.incarnation ?? metadata.current.member(nodeId)?.incarnation ?? 0
+    const settings = { ...options, incarnation, buffers: messageLog.buffers, log: options.log.scope('queue') }
+    this.#settings = settings
     this.#directory = directory
-    this.#account = options.account
-    this.#messageLog = messageLog
-    this.#turn = turn
-    this.#clock = clock
-    this.#timers = options.timers
-    this.#nodeId = nodeId
-    this.#metadata = metadata
-    this.#transactions = options.transactions
-    this.#commits = options.commits
+    const { table, extensionHook } = this
+    const { handleOf, localHandle, openLane, awaitLanes, roles, dormancy } = this.#lookups()
+    const isConnected = (node: NodeId): boolean => openLane(node) !== undefined
 
     this.leadership = new OwnLeadership(nodeId, options.incarnation, metadata)
     this.publisher = new LocalPublisher(messageLog, turn, clock, options.unsyncedBytesMax, metadata)
-    const incarnation = options.incarnation ?? metadata.current.member(nodeId)?.incarnation ?? 0
-    this.#waiting = this.#createWaiting(settings, incarnation)
-    this.dispatcher = this.#createDispatcher(settings)
+    this.waiting = this.#createWaiting(handleOf)
     this.stored = this.#createTotals()
-    this.lengthLimits = new StorageQuotas({ ...settings, limits, stored: this.stored })
+    const { leadership, publisher, waiting, stored } = this
+    this.resendBuffers = new ResendBuffers({ ...settings, publisher, waiting, localHandle, openLane })
+    const resendBufferOf = (record: QueueRecord): ResendBuffer => this.resendBuffers.of(record)
+    this.dispatcher = new MessageDispatcher(publisher, waiting, refusals, new TransitMemory(account), resendBufferOf)
+    this.publishing = publishingThrough(this.dispatcher, { ...settings, handleOf, isStopped: () => this.#isStopped })
+    this.lengthLimits = new StorageQuotas({ ...options, limits, stored })
+    this.unclaimed = new UnclaimedMessages(recovered, { ...settings, table, isConnected })
+    this.claims = new DeliveryClaims({ ...settings, handleOf, openLane })
+    this.groupHolders = new GroupHolders(this.claims.holders, { nodeId, metadata, clock, handleOf })
 
-    const shared = {
-      ...settings,
-      ...this.#lookups(),
-      log: options.log.scope('queue'),
-      stored: this.stored,
-      lengthLimits: this.lengthLimits,
-      leadership: this.leadership,
-      publisher: this.publisher,
-      extensionHook: this.extensionHook,
-    }
+    const { resendBuffers, dispatcher, publishing, lengthLimits, unclaimed, claims } = this
+    const mirroring = { table, leadership, publisher, extensionHook, ownPublishes: resendBuffers }
+    this.mirrors = new MirrorRegistry({ ...settings, ...mirroring, openLane, awaitLanes, roles, dormancy })
+    const { replicas, slowPeers } = this.mirrors
+    this.standby = new QueueStandby({ ...settings, table, leadership, replicas, openLane, localHandle, roles })
+    const streamHost = { leadership, dispatcher, waiting, lengthLimits, slowPeers, openLane }
+    this.streams = options.createStreams?.({ ...settings, ...streamHost, ...this.standby.forStreams }) ?? NO_STREAMS
 
-    this.unclaimed = new UnclaimedMessages(recovered, messageLog, turn, metadata, shared.isConnected)
-    this.claims = new DeliveryClaims(shared)
-    this.groupHolders = new GroupHolders(this.claims.holders, shared)
-    this.publishing = publishingThrough(this.dispatcher, { ...shared, isStopped: () => this.#isStopped })
-    this.standby = new QueueStandby(shared)
-    this.unroutable = this.#createBudget(shared, limits)
+    const { mirrors, standby, streams } = this
+    const recordHandlers = { served: directory, publisher, waiting, mirrors, standby, resendBuffers, streams }
+    const lineage = () => metadata.current.lineage
+    this.links = new PeerConnections({ ...settings, ...recordHandlers, lineage, changed: () => table.changed() })
+    this.remote = new RemoteQueues(this.links, resendBuffers, account, table)
+    const leading = { table, extensionHook, stored, lengthLimits, publisher, publishing, claims, isConnected }
+    const replication = { mirrors, streams, standby: standby.feeds }
+    this.local = new LocalQueues({ ...settings, ...leading, ...replication, localHandle, dormancy })
+    this.dormant = this.#createDormant()
 
-    this.local = new LocalQueues({
-      ...shared,
-      standby: this.standby.feeds,
-      publishing: this.publishing,
-      watchRelease: () => this.streams.standby.watchRelease(),
-      mirroredIdBytes: () => this.mirrors.idBytes,
-      collectClaims: (queue) => this.claims.collect(queue),
-      lead: (queue, formerMembers) => this.mirrors.lead(queue, formerMembers),
-    })
-    this.dormant = new DormantQueues(this.local, shared, new SummaryLog(shared.log, 'warn', NO_WAKE, this.#timers))
-    this.resendBuffers = new ResendBuffers({ ...shared, incarnation, buffers: messageLog.buffers })
-    this.mirrors = new MirrorRegistry({
-      ...shared,
-      ownPublishes: this.resendBuffers,
-      leads: (queue) => this.leadership.covers(queue),
-      isAnnounced: () => this.leadership.isAnnounced,
-      claimRecovered: (uid) => this.unclaimed.claim(uid),
-      sessionWanted: (uid, mirror) => this.dormant.sessionWanted(uid, mirror),
-    })
-
-    const replication = { ...shared, mirrors: this.mirrors, standby: this.standby, resendBuffers: this.resendBuffers }
-    const streamHost = { ...shared, ...this.standby.forStreams, incarnation, dispatcher: this.dispatcher }
-    this.streams = options.createStreams?.({ ...streamHost, slowPeers: this.mirrors.slowPeers }) ?? NO_STREAMS
-    const served = { served: directory, streams: this.streams, incarnation, buffers: messageLog.buffers }
-    this.links = new PeerConnections({ ...replication, ...served, lineage: () => metadata.current.lineage })
-    this.remote = new RemoteQueues(this.links, this.resendBuffers, this.#account)
-
-    const queues = { local: this.local, dormant: this.dormant, remote: this.remote, unclaimed: this.unclaimed }
-    this.roles = new QueueRoles({ ...replication, ...queues, links: this.links })
-    new DamageHandler({ ...shared, standbyRepair: this.standby.repair })
+    const { links, local, dormant, remote } = this
+    const holders = { links, mirrors, resendBuffers, local, dormant, remote, unclaimed }
+    this.roles = new QueueRoles({ ...settings, ...holders, table, leadership })
+    this.unroutable = this.#createBudget(limits)
+    new DamageHandler({ ...settings, table, replicas, standby })
   }
 
-  /** The parts refer to each other through these functions, which none of them calls during construction. */
+  /** No part calls these functions during construction. */
   #lookups() {
     return {
-      waiting: this.#waiting,
       handleOf: (queue: QueueRecord) => this.#directory.get(queue),
-      openLane: (node: NodeId) => this.links.openLane(node),
-      isConnected: (node: NodeId) => this.links.openLane(node) !== undefined,
-      openQueue: (uid: QueueUid) => this.#directory.localQueue(uid),
-      localQueue: (uid: QueueUid) => this.local.find(uid),
-      dormantQueue: (uid: QueueUid) => this.dormant.handle(uid),
-      dormancy: () => this.dormant,
-      lastIndexesWithIds: () => this.#lastIndexesWithIds(),
-      catchUp: (uid: QueueUid) => this.roles.catchUp(uid),
-      mayBeClaimed: (record: QueueRecord) => this.claims.concernsPeers(record),
-      retired: (record: QueueRecord) => {
-        this.links.queueFellAsleep(record.uid)
-        this.resendBuffers.update(record)
-      },
-      suspend: (mirrors: MirrorLeader) => this.mirrors.suspend(mirrors),
-      canReach: (node: NodeId) => this.links.openLane(node)?.isCongested === false,
-      lateness: () => this.mirrors.slowPeers.lateness,
-      localQueues: () => this.local.all(),
       localHandle: (uid: QueueUid) => this.#directory.localHandle(uid),
-      replica: (uid: QueueUid) => this.mirrors.replicas.awake(uid),
-      holderOf: (uid: QueueUid) =>
-        this.local.find(uid) ?? this.dormant.handle(uid)?.awake() ?? this.mirrors.replicas.awake(uid),
+      openLane: (node: NodeId) => this.links.openLane(node),
       awaitLanes: (nodes: readonly NodeId[], done: () => void) => this.#directory.awaitLanes(nodes, done),
-      registry: () => this.mirrors,
-      standbyDamaged: (uids: readonly QueueUid[] | 'all') => this.standby.replicas.damaged(uids),
-      isIdle: (record: QueueRecord) => this.#directory.isIdle(record),
-      storedBytes: (uid: QueueUid) => (this.local.find(uid) ?? this.dormant.find(uid))?.storedBytes ?? 0,
-      changed: () => this.#directory.changed(),
+      roles: () => this.roles,
+      dormancy: () => this.dormant,
     }
   }
 
@@ -222,36 +165,37 @@ export class QueueParts {
   }
 
   open(): void {
+    const { nodeId, metadata, messageLog, turn, clock } = this.#settings
     this.#isOpen = true
-    this.#messageLog.onDurable = (upTo) => {
+    messageLog.onDurable = (upTo) => {
       this.publisher.durable(upTo)
       this.mirrors.durable(upTo)
       this.links.logSynced()
       this.standby.replicas.answerMarks()
-      this.#turn.hurry()
+      turn.hurry()
     }
     this.#countRecovered()
     this.lengthLimits.start()
-    this.#messageLog.isSettled = (uid, index, position) => this.#isSettled(uid, index, position)
-    this.#messageLog.beforeWrite = () => this.#turn.flushNotes()
-    this.#turn.setLogBatches(this.#messageLog)
-    this.#turn.setLogStart(() => this.#messageLog.flush())
+    messageLog.isSettled = (uid, index, position) => this.#isSettled(uid, index, position)
+    messageLog.beforeWrite = () => turn.flushNotes()
+    turn.setLogBatches(messageLog)
+    turn.setLogStart(() => messageLog.flush())
     this.#maintainLater()
 
     const { activity } = this.local.counts
-    activity.restart(this.#clock.nowMs())
-    this.#messageLog.damage.reportAll('found')
+    activity.restart(clock.nowMs())
+    messageLog.damage.reportAll('found')
     this.standby.reconcile()
     this.roles.reconcile()
-    this.#messageLog.damage.reportAll()
+    messageLog.damage.reportAll()
     this.streams.reconcile()
-    this.#waiting.open()
+    this.waiting.open()
     this.unroutable.reconcile()
 
     this.#unsubscribe.push(
-      this.#metadata.onEvents(
+      metadata.onEvents(
         (events) => {
-          activity.onEvents(events, this.#nodeId, this.#metadata.current, this.#clock)
+          activity.onEvents(events, nodeId, metadata.current, clock)
           this.standby.onEvents(events)
           this.links.onEvents(events)
           this.roles.onEvents(events)
@@ -267,8 +211,8 @@ export class QueueParts {
           this.links.metadataAdvanced()
         },
       ),
-      this.#metadata.onRestored(() => {
-        activity.restart(this.#clock.nowMs())
+      metadata.onRestored(() => {
+        activity.restart(clock.nowMs())
         this.standby.reconcile()
         this.streams.reconcile()
         this.roles.reconcile()
@@ -277,7 +221,7 @@ export class QueueParts {
       }),
     )
 
-    const others = Array.from(this.#metadata.current.allMembers(), ({ id }) => id).filter((id) => id !== this.#nodeId)
+    const others = Array.from(metadata.current.allMembers(), ({ id }) => id).filter((id) => id !== nodeId)
     this.links.open(others)
   }
 
@@ -293,7 +237,7 @@ export class QueueParts {
     this.dormant.stop()
     this.#maintenance?.cancel()
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    this.#waiting.pause()
+    this.waiting.pause()
     this.resendBuffers.close()
     this.streams.close()
 
@@ -302,16 +246,18 @@ export class QueueParts {
       awaitedCount -= 1
       if (awaitedCount === 0) done?.()
     }
-    const dependencies = { messageLog: this.#messageLog, waiting: this.#waiting, log: this.local.log }
-    keepUnreplicated(this.local.all(), { ...dependencies, wallMs: this.#clock.wallMs() }, partClosed)
+    const { messageLog, log, clock } = this.#settings
+    const dependencies = { messageLog, waiting: this.waiting, log, wallMs: clock.wallMs() }
+    keepUnreplicated(this.table.openQueues.values(), dependencies, partClosed)
     this.links.close(done && partClosed)
   }
 
   /** After a broadcast, every MQTT session has recovered messages. */
   #countRecovered(): void {
+    const { messageLog, turn, timers } = this.#settings
     if (this.#isStopped) return
-    const hasMore = this.#messageLog.reportUsageTo(this.stored, this.#turn.sliceQueues)
-    if (hasMore) this.#timers.soon(() => this.#countRecovered())
+    const hasMore = messageLog.reportUsageTo(this.stored, turn.sliceQueues)
+    if (hasMore) timers.soon(() => this.#countRecovered())
   }
 
   /**
@@ -319,10 +265,8 @@ export class QueueParts {
    * lost partition, it may hold another message under the same index.
    */
   #isSettled(uid: QueueUid, index: LogIndex, position: Position): boolean {
-    const queue = this.local.find(uid) ?? this.dormant.find(uid) // Dormant queues hold messages too.
-    if (queue !== undefined) return queue.positionOf(index) !== position
-    const replica = this.mirrors.replica(uid)
-    if (replica !== undefined) return replica.positionOf(index) !== position
+    const messages = this.table.messagesOf(uid)
+    if (messages !== undefined) return messages.positionOf(index) !== position
 
     const unclaimed = this.unclaimed.find(uid)
     if (unclaimed === undefined) return !this.#directory.isNotAppliedYet(uid)
@@ -330,79 +274,74 @@ export class QueueParts {
     return slot >= 0 && unclaimed.positions[slot] !== position
   }
 
-  #createDispatcher({ refusals, account }: Omit<QueueDirectoryOptions, 'recovered'>): MessageDispatcher {
-    const resendBufferOf = (record: QueueRecord): ResendBuffer => this.resendBuffers.of(record)
-    return new MessageDispatcher(this.publisher, this.#waiting, refusals, new TransitMemory(account), resendBufferOf)
-  }
-
-  #createWaiting(settings: Omit<QueueDirectoryOptions, 'recovered'>, incarnation: number): WaitingPublishes {
-    const handleOf = (queue: QueueRecord): QueueHandle => this.#directory.get(queue)
+  #createWaiting(handleOf: Directory['get']): WaitingPublishes {
     return new WaitingPublishes({
-      ...settings,
-      incarnation,
-      log: settings.log.scope('queue'),
+      ...this.#settings,
       handleOf,
       refusesConfirms: () => this.dispatcher.refusesConfirms,
       publish: (vhost, queue, message, tracker) =>
         queue === undefined
-          ? publishUnrouted({ ...settings, dispatcher: this.dispatcher, handleOf }, vhost, message, tracker)
+          ? publishUnrouted({ ...this.#settings, dispatcher: this.dispatcher, handleOf }, vhost, message, tracker)
           : this.dispatcher.publish([handleOf(queue)], 1, message, tracker, 0),
       forward: (queue, message, sentAs) => this.resendBuffers.forward(queue, message, sentAs),
     })
   }
 
-  #createBudget(settings: Omit<QueueDirectoryOptions, 'recovered'>, limits: LimitTable): UnroutableBudget {
+  #createDormant(): DormantQueues {
+    const { metadata, dormantAfterMs, log, timers } = this.#settings
+    const { local, links, mirrors, claims, resendBuffers } = this
+    const options = { metadata, dormantAfterMs, links, mirrors, claims, resendBuffers }
+    return new DormantQueues(local, options, new SummaryLog(log, 'warn', NO_WAKE, timers))
+  }
+
+  #createBudget(limits: LimitTable): UnroutableBudget {
     return new UnroutableBudget({
-      ...settings,
+      ...this.#settings,
       limits,
       stored: this.stored,
       spareDiskBytes: () => this.standby.replicas.capacity.resources().spareDiskBytes,
-      leaderOf: (uid) => this.#directory.localQueue(uid)?.operator,
+      leaderOf: (uid) => this.#directory.localHandle(uid)?.awake().operator,
     })
   }
 
   #createTotals(): StoredTotals {
+    const { nodeId, metadata } = this.#settings
     return new StoredTotals({
-      nodeId: this.#nodeId,
-      recordOf: (uid) => this.#metadata.current.queueByUid(uid) ?? this.local.find(uid)?.record,
+      nodeId,
+      recordOf: (uid) => metadata.current.queueByUid(uid) ?? this.table.openQueues.get(uid)?.record,
       streamSizes: () => this.streams.sizes(),
     })
   }
 
-  *#lastIndexesWithIds(): Iterable<readonly [QueueUid, number]> {
-    for (const { record, notes, lastIndex } of this.local.all()) if (notes.idBytes > 0) yield [record.uid, lastIndex]
-    for (const { uid, idBytes, lastIndex } of this.dormant.all()) if (idBytes > 0) yield [uid, lastIndex]
-    yield* this.mirrors.replicas.lastIndexesWithIds()
-  }
-
   #maintainLater(): void {
-    const dueMs = this.#clock.nowMs() + MAINTENANCE_MS
-    this.#maintenance = afterOnSharedTick(this.#timers, MAINTENANCE_MS, () => {
-      const lateMs = this.#clock.nowMs() - dueMs
+    const { nodeId, metadata, messageLog, turn, clock, timers, account, transactions, commits } = this.#settings
+    const dueMs = clock.nowMs() + MAINTENANCE_MS
+    this.#maintenance = afterOnSharedTick(timers, MAINTENANCE_MS, () => {
+      const lateMs = clock.nowMs() - dueMs
       if (lateMs >= STALL_MS) this.#stalledMs += lateMs + MAINTENANCE_MS / 2
 
-      this.#turn.setSyncTime(this.#metadata.health(this.#nodeId).syncMs)
-      this.#messageLog.maintain()
-      this.#messageLog.lag.maintain(this.#messageLog.durableSequence)
+      turn.setSyncTime(metadata.health(nodeId).syncMs)
+      messageLog.maintain()
+      messageLog.lag.maintain(messageLog.durableSequence)
       // The cast is safe, because the name is only looked up.
-      const exists = (vhost: string): boolean => this.#metadata.current.vhost(vhost as VhostName) !== undefined
-      this.#turn.scheduler.usage.sample(exists)
-      this.#account.node.forgetDeletedVhosts(exists)
+      const exists = (vhost: string): boolean => metadata.current.vhost(vhost as VhostName) !== undefined
+      turn.scheduler.usage.sample(exists)
+      account.node.forgetDeletedVhosts(exists)
       this.mirrors.tick(this.#stalledMs)
       this.standby.tick()
       this.dormant.visits.tick()
       this.resendBuffers.tick()
       for (const connection of this.links.all()) connection.tick()
       this.local.idBudget.update()
-      this.local.setbacks.check(this.#clock.wallMs(), this.#clock.nowMs())
+      this.local.setbacks.check(clock.wallMs(), clock.nowMs())
       this.streams.tick(this.#stalledMs)
       this.stored.tick()
       this.unroutable.tick()
       this.dispatcher.forgetQueues()
-      this.groupHolders.tick(this.#directory.generation)
-      this.#transactions?.tick()
-      this.#commits?.tick()
-      if (this.leadership.isAnnounced) this.unclaimed.releaseStrays(this.#metadata.current, this.#nodeId)
+      this.groupHolders.tick(this.table.generation)
+      transactions?.tick()
+      commits?.tick()
+      if (this.leadership.isAnnounced) this.unclaimed.releaseStrays(metadata.current, nodeId)
       this.#maintainLater()
     })
   }

@@ -33,6 +33,9 @@ import type { LocalStatistics } from './pump/queue-statistics.ts'
 
 type Done<Value> = (result: Result<Value, QueueError>) => void
 
+/** A queue with its whole handle. The queue's own parts see only `HandleOf`. */
+export type OpenQueue = LocalQueue<LocalHandle>
+
 /** `consume`: for a subscription or a get, which may keep the queue open for a long time. */
 export type WakePurpose = 'publish' | 'consume'
 
@@ -43,7 +46,7 @@ export interface HandleDependencies {
   readonly counts: NodeCounts
   readonly time: TurnTime
   /** Opens the handle's queue. The result is closed if the queue was deleted while it was dormant. */
-  wake(handle: LocalHandle): LocalQueue
+  wake(handle: LocalHandle): OpenQueue
   /** Undefined if the memory of the open queues allows this queue to wake. */
   wakeRefusal(record: QueueRecord, purpose: WakePurpose): MemoryRefusal | undefined
   /** The queue is in use, so its `x-expires` period starts again. */
@@ -57,7 +60,7 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
    * At most one of `queue` and `dormant` is defined. Neither is if the queue was deleted, or has stepped down, while
    * dormant.
    */
-  queue: LocalQueue | undefined = undefined
+  queue: OpenQueue | undefined = undefined
   dormant: DormantQueue | undefined = undefined
   /** Another node has become the leader while the queue was dormant. */
   hasSteppedDown = false
@@ -70,6 +73,12 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
     this.#dependencies = dependencies
   }
 
+  get role(): 'leader' {
+    return 'leader'
+  }
+  get isDormant(): boolean {
+    return this.dormant !== undefined
+  }
   get uid(): QueueUid {
     return this.record.uid
   }
@@ -81,6 +90,9 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   }
   get readyCount(): number {
     return this.queue?.readyCount ?? this.dormant?.size ?? 0
+  }
+  get storedBytes(): number {
+    return (this.queue ?? this.dormant)?.storedBytes ?? 0
   }
   /** The messages that a deletion would remove. It does not wake the queue. */
   get messageCount(): number {
@@ -98,12 +110,12 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   }
 
   /** The open queue. It may fall asleep in any later turn, so a caller keeps it only with one of its `pins`. */
-  awake(): LocalQueue {
+  awake(): OpenQueue {
     return this.queue ?? this.#dependencies.wake(this)
   }
 
   /** OPENING-2. As `awake`, for a client's request, which is refused if the vhost has no memory for the open queue. */
-  awakeFor(purpose: WakePurpose): Result<LocalQueue, QueueError> {
+  awakeFor(purpose: WakePurpose): Result<OpenQueue, QueueError> {
     const refusal = this.dormant === undefined ? undefined : this.#dependencies.wakeRefusal(this.record, purpose)
     if (refusal === undefined) return ok(this.awake())
     return fail({ kind: 'unavailable', text: memoryRefusalText(refusal), memory: refusal })
@@ -113,7 +125,7 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
    * OPENING-5. As `awake`, for another node's publish to a replicated queue. It is never refused, because it may repeat a
    * publish that the queue already has.
    */
-  awakeForPeer(): LocalQueue {
+  awakeForPeer(): OpenQueue {
     const woken = this.awakeFor('publish')
     if (woken.ok) return woken.value
 
@@ -155,7 +167,7 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   }
 
   /** OPENING-2 to OPENING-5. Undefined if the publish is refused. */
-  #wakeForPublish(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): LocalQueue | undefined {
+  #wakeForPublish(targets: AdmittedTargets, message: MessageRef, isConfirmed: boolean): OpenQueue | undefined {
     const woken = this.awakeFor('publish')
     if (woken.ok) return woken.value
     const isBrokerWork = message.isDeadLetter || message.isCommitted
@@ -279,9 +291,8 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   }
 }
 
-/** The whole handle of an open queue, which itself knows only `HandleOf`. */
-export function handleOf({ handle }: LocalQueue): LocalHandle {
-  return handle as LocalHandle // The only implementation.
+export function handleOf({ handle }: OpenQueue): LocalHandle {
+  return handle
 }
 
 /** Returns the work that a queue adds to a publish of this message by being dormant. */

@@ -121,9 +121,11 @@ export interface Visit {
 
 export type AdmittedMessage = Admitted<LocalQueue>
 
-export class LocalQueue {
+interface AnyHandle extends HandleOf<LocalQueue> {}
+
+export class LocalQueue<Handle extends AnyHandle = AnyHandle> {
   readonly uid: QueueUid
-  readonly handle: HandleOf<LocalQueue>
+  readonly handle: Handle
   /** Persistent messages are logged. False for an exclusive queue, which ends with its connection. */
   readonly isDurable: boolean
   readonly notes: QueueNotes
@@ -157,7 +159,7 @@ export class LocalQueue {
   readyWhenClosed = 0
   #hasDroppedAnnotations = false
 
-  constructor(handle: HandleOf<LocalQueue>, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
+  constructor(handle: Handle, dependencies: LocalQueueDependencies, origin: QueueOrigin) {
     const { record } = handle
     const { recovered, replica, dormant } = origin
     this.handle = handle

@@ -24,12 +24,13 @@ import type { CancelReason, QueueError } from '../../queue-operations.ts'
 import { NodeCounts } from '../../statistics/node-counts.ts'
 import type { Tracer } from '../../tracing/tracer.ts'
 import type { Turn, TurnTime } from '../../turn.ts'
-import { ClockSetbacks, type LastIndexes } from '../deduplication/clock-setbacks.ts'
+import { ClockSetbacks } from '../deduplication/clock-setbacks.ts'
 import { DeduplicatingExchanges } from '../deduplication/deduplicating-exchanges.ts'
 import type { ExtensionHook } from '../deduplication/extension-hook.ts'
 import { IdBudget, type IdBytes } from '../deduplication/remembered-ids.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
 import type { Replica } from '../mirror/replica.ts'
+import type { ReplicaTable } from '../mirror/replica-table.ts'
 import type { LengthLimiter, TransactionAdmission } from './admission.ts'
 import type { CommitQueue } from './commit-queue.ts'
 import type { DormantDependencies, DormantQueue, DormantTotals } from './dormant-queue.ts'
@@ -37,7 +38,7 @@ import { type CheckDependencies, type StagedRange, StandbyProgress } from './exp
 import { emptyingCheckMs } from './expiry/lossless-expiry.ts'
 import { SealedUids } from './expiry/sealed-uids.ts'
 import { IndexReservations } from './indexes/index-reservations.ts'
-import { type HandleDependencies, handleOf, LocalHandle, type WakePurpose } from './local-handle.ts'
+import { type HandleDependencies, LocalHandle, type OpenQueue, type WakePurpose } from './local-handle.ts'
 import type { LocalPublisher } from './local-publisher.ts'
 import { LocalQueue, type LocalQueueDependencies, type QueueOrigin } from './local-queue.ts'
 import type { DepartureListener, WatchEndings } from './pump/machine-host.ts'
@@ -50,24 +51,32 @@ const TREND_MS = 1_000
 /** The heap memory of an open queue without messages, beyond that of a dormant one. */
 export const OPEN_QUEUE_BYTES = 9_216
 
+/** The leaders' part of `RoleTable`. */
+export interface LeaderEntries {
+  readonly openQueues: Map<QueueUid, OpenQueue>
+  leader(uid: QueueUid): LocalHandle | undefined
+  dormantLeaders(): Iterable<LocalHandle>
+  add(uid: QueueUid, handle: LocalHandle): void
+  remove(uid: QueueUid, handle: LocalHandle): void
+}
+
 /** The part of `DormantQueues` that the open queues need. */
 interface Dormancy {
   readonly idBytesByVhost: ReadonlyMap<QueueRecord['vhost'], number>
   readonly visits: { end(queue: LocalQueue): void }
-  handle(uid: QueueUid): LocalHandle | undefined
-  wake(handle: LocalHandle, dormant: DormantQueue): LocalQueue
+  wake(handle: LocalHandle, dormant: DormantQueue): OpenQueue
   wakeRefusal(record: QueueRecord, purpose: WakePurpose): MemoryRefusal | undefined
   watch(queue: LocalQueue, origin: 'opened' | 'woken'): void
-  check(queue: LocalQueue): void
+  check(queue: OpenQueue): void
   reviewIds(): void
+  all(): Iterable<DormantQueue>
 }
 
 interface LocalQueuesOptions {
   readonly nodeId: NodeId
   readonly account: Account
-  /** The memory of the deduplication ids of the queues that this node mirrors. */
-  readonly mirroredIdBytes: () => number
-  readonly lastIndexesWithIds: LastIndexes
+  readonly table: LeaderEntries
+  readonly mirrors: Pick<LocalQueueDependencies, 'lead'> & { readonly replicas: ReplicaTable }
   readonly extensionHook: ExtensionHook
   readonly standby: StandbyWriter
   readonly stored: StoredTotals
@@ -81,19 +90,17 @@ interface LocalQueuesOptions {
   readonly log: Log
   /** Whether the session with a peer is open. */
   readonly isConnected: (node: NodeId) => boolean
-  /** Starts replicating a queue that has mirrors. */
-  readonly lead: LocalQueueDependencies['lead']
   readonly publishing: PublishingDependencies
   readonly publisher: LocalPublisher
   /** Called for a queue that opens with the messages of an earlier leader. */
-  readonly collectClaims: (queue: LocalQueue) => void
-  /** Opens the queue, if this node leads it. */
-  readonly openQueue: (uid: QueueUid) => LocalQueue | undefined
+  readonly claims: { collect(queue: OpenQueue): void }
+  /** As in `QueueDirectory`. */
+  readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
   readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined }
   readonly commits?:
     | ({ opened(queue: CommitQueue): void } & Partial<Pick<CheckDependencies, 'askStaged' | 'askSchedule'>>)
     | undefined
-  readonly watchRelease: StandbyProgress['watchRelease']
+  readonly streams: { readonly standby: Pick<StandbyProgress, 'watchRelease'> }
   /** Not called during construction. */
   readonly dormancy: () => Dormancy
   readonly watchEndings?: WatchEndings
@@ -102,7 +109,7 @@ interface LocalQueuesOptions {
 
 export class LocalQueues implements LocalQueueDependencies, HandleDependencies, DormantDependencies, TimedQueues {
   readonly account: Account
-  readonly standbyProgress = new StandbyProgress(() => this.#options.watchRelease())
+  readonly standbyProgress = new StandbyProgress(() => this.#options.streams.standby.watchRelease())
   readonly matcher = new ContentMatcher()
   readonly messageLog: MessageLog
   readonly turn: Turn
@@ -129,7 +136,8 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   readonly history: BindingHistory
   readonly dormantTotals: DormantTotals = { messages: 0, bytes: 0, idBytes: 0 }
   readonly #options: LocalQueuesOptions
-  readonly #queues = new Map<QueueUid, LocalQueue>()
+  readonly table: LeaderEntries
+  readonly #queues: LeaderEntries['openQueues']
   /** The queues that withhold the messages of this turn. */
   readonly #withholding = new Set<QueueUid>()
   /** Likewise, until their sync sets have them. */
@@ -147,7 +155,9 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.clock = options.clock
     this.timers = options.timers
     this.log = options.log
-    this.lead = options.lead
+    this.lead = (queue, formerMembers) => options.mirrors.lead(queue, formerMembers)
+    this.table = options.table
+    this.#queues = options.table.openQueues
     this.publishing = options.publishing
     this.watchEndings = options.watchEndings
     this.tracer = options.tracer
@@ -162,24 +172,14 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.refusals = options.refusals
     this.lengthLimits = options.lengthLimits
     this.deduplicating = new DeduplicatingExchanges(options.metadata, () => {
-      for (const queue of this.all()) queue.admission.prune()
+      for (const queue of this.#queues.values()) queue.admission.prune()
       this.#options.dormancy().reviewIds()
     })
     this.idBudget = new IdBudget(() => this.#idBytes(), options.account, options.log)
-    this.setbacks = new ClockSetbacks(options.lastIndexesWithIds)
-    this.history = new BindingHistory(options.publishing, options.openQueue)
+    this.setbacks = new ClockSetbacks(() => this.#lastIndexesWithIds())
+    this.history = new BindingHistory(options.publishing, (uid) => options.localHandle(uid)?.awake())
     this.counts.trends.sample([], options.clock.nowMs())
     this.#watch()
-  }
-
-  find(uid: QueueUid): LocalQueue | undefined {
-    return this.#queues.get(uid)
-  }
-
-  /** The handle of an open or dormant queue. */
-  handle(uid: QueueUid): LocalHandle | undefined {
-    const open = this.#queues.get(uid)
-    return open === undefined ? this.#options.dormancy().handle(uid) : handleOf(open)
   }
 
   transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined {
@@ -238,38 +238,27 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.turn.queueDirty({ isFlushScheduled: false, flush })
   }
 
-  all(): Iterable<LocalQueue> {
-    return this.#queues.values()
-  }
-
-  get openCount(): number {
-    return this.#queues.size
-  }
-
-  uids(): Iterable<QueueUid> {
-    return this.#queues.keys()
-  }
-
   /** Opens a queue with the messages that the log recovered, or with those of its replica on this node. */
-  open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): LocalQueue {
+  open(record: QueueRecord, recovered: RecoveredQueue | undefined, replica: Replica | undefined): OpenQueue {
     const queue = this.#open(new LocalHandle(record, this), { recovered, replica })
     this.#options.dormancy().watch(queue, 'opened')
     if (recovered === undefined && replica === undefined) return queue
-    this.#options.commits?.opened(handleOf(queue).commits)
-    this.#options.collectClaims(queue)
+    this.#options.commits?.opened(queue.handle.commits)
+    this.#options.claims.collect(queue)
     return queue
   }
 
   /** For `DormantQueues`. */
-  reopen(handle: LocalHandle, dormant: DormantQueue): LocalQueue {
+  reopen(handle: LocalHandle, dormant: DormantQueue): OpenQueue {
     const queue = this.#open(handle, { dormant })
     if (this.#isStopped) queue.stop()
     return queue
   }
 
-  #open(handle: LocalHandle, origin: QueueOrigin): LocalQueue {
+  #open(handle: LocalHandle, origin: QueueOrigin): OpenQueue {
     const queue = new LocalQueue(handle, this, origin)
     queue.memory.resizeAdmitted(OPEN_QUEUE_BYTES) // The caller has applied OPENING-2 to OPENING-5.
+    this.table.add(queue.uid, handle)
     this.#queues.set(queue.uid, queue)
     queue.reviewIndexes()
     this.turn.scheduler.charge(WORK.queueOpening)
@@ -280,7 +269,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     return this.#options.dormancy().wakeRefusal(record, purpose)
   }
 
-  wake(handle: LocalHandle): LocalQueue {
+  wake(handle: LocalHandle): OpenQueue {
     if (handle.dormant !== undefined) return this.#options.dormancy().wake(handle, handle.dormant)
     if (handle.hasSteppedDown) return this.#steppedDown(handle.record)
     const deleted = new LocalQueue(handle, this, {})
@@ -289,7 +278,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   /** A closed queue that answers `leaderDown`. It must touch neither the log nor the mirrors, which the replica uses. */
-  #steppedDown(record: QueueRecord): LocalQueue {
+  #steppedDown(record: QueueRecord): OpenQueue {
     const queue = new LocalQueue(this.gone({ ...record, durable: false }), this, {})
     queue.close('leaderDown', true)
     return queue
@@ -301,7 +290,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   /** This node stops leading the queue, which the caller closes. */
-  release(queue: LocalQueue): void {
+  release(queue: OpenQueue): void {
     if (!this.#queues.has(queue.uid)) return
     this.remove(queue)
     this.times.forget(queue.uid)
@@ -309,8 +298,9 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   /** Removes the queue from the open ones. */
-  remove(queue: LocalQueue): void {
+  remove(queue: OpenQueue): void {
     const { published, diskWrites } = queue.machine.counts
+    this.table.remove(queue.uid, queue.handle)
     this.#queues.delete(queue.uid)
     queue.memory.release()
     this.#options.dormancy().visits.end(queue)
@@ -318,7 +308,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.counts.pastDiskWrites += diskWrites
   }
 
-  close(queue: LocalQueue, reason: CancelReason): void {
+  close(queue: OpenQueue, reason: CancelReason): void {
     this.release(queue)
     queue.close(reason)
     const { record, readyWhenClosed: count } = queue
@@ -327,7 +317,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   deadlineCame(uid: QueueUid): void {
-    this.handle(uid)?.awake().pump.deadlineCame()
+    this.table.leader(uid)?.awake().pump.deadlineCame()
   }
 
   idleCheckCame(uid: QueueUid): void {
@@ -336,10 +326,10 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
   }
 
   leaseEnded(uid: QueueUid): void {
-    const dormant = this.handle(uid)?.dormant
+    const dormant = this.table.leader(uid)?.dormant
     const staysAsleep = dormant !== undefined && this.#cannotExpireYet(dormant)
     if (staysAsleep) this.times.setLease(uid, emptyingCheckMs(dormant.record))
-    else this.#options.openQueue(uid)?.leaseEnded()
+    else this.#options.localHandle(uid)?.awake().leaseEnded()
   }
 
   #cannotExpireYet({ size, record }: DormantQueue): boolean {
@@ -369,7 +359,13 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     const byVhost = new Map(this.#options.dormancy().idBytesByVhost)
     for (const { notes, record } of this.#queues.values())
       if (notes.idBytes > 0) byVhost.set(record.vhost, (byVhost.get(record.vhost) ?? 0) + notes.idBytes)
-    return { byVhost, otherBytes: this.#options.mirroredIdBytes() }
+    return { byVhost, otherBytes: this.#options.mirrors.replicas.idBytes }
+  }
+
+  *#lastIndexesWithIds(): Iterable<readonly [QueueUid, number]> {
+    for (const { uid, notes, lastIndex } of this.#queues.values()) if (notes.idBytes > 0) yield [uid, lastIndex]
+    for (const { uid, idBytes, lastIndex } of this.#options.dormancy().all()) if (idBytes > 0) yield [uid, lastIndex]
+    yield* this.#options.mirrors.replicas.lastIndexesWithIds()
   }
 
   refresh(done: () => void): void {
@@ -395,9 +391,9 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
     this.#options.metadata.propose(
       { kind: 'deleteQueue', vhost, name, uid, force: false, ...conditionsOf(record, cause) },
       (outcome) => {
-        done(deletionResult(outcome, this.handle(uid) === undefined))
+        done(deletionResult(outcome, this.table.leader(uid) === undefined))
       },
-      { actor: initiator?.actor, cause: initiator?.cause, messages: this.handle(uid)?.messageCount },
+      { actor: initiator?.actor, cause: initiator?.cause, messages: this.table.leader(uid)?.messageCount },
     )
   }
 

@@ -27,7 +27,7 @@ async function open(texts = ['one', 'two'], { names = ['a', 'b', 'c'], more = {}
   const stateOn = (node) => {
     const directory = directoryOf(node)
     if (directory.dormant.find(uid) !== undefined) return 'dormant leader'
-    if (directory.replicas.findDormant(uid) !== undefined) return 'dormant replica'
+    if (directory.replica(uid)?.isDormant === true) return 'dormant replica'
     if ([...directory.localQueues()].some((queue) => queue.uid === uid)) return 'open leader'
     return directory.replica(uid) === undefined ? 'nothing' : 'open replica'
   }

@@ -45,6 +45,12 @@ export class DormantReplica {
     this.isAlwaysDurable = QUEUE_TYPES[record.settings.type].isAlwaysDurable
   }
 
+  get role(): 'replica' {
+    return 'replica'
+  }
+  get isDormant(): true {
+    return true
+  }
   get uid(): QueueUid {
     return this.record.uid
   }

@@ -4,6 +4,7 @@ import { ManualTime } from '@warren/fakes'
 import { headArrival, SILENT_LOG, WORK } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
+import { mirrorNode } from '../../../test-support/mirror-node.ts'
 import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
 import {
   headAndContent,
@@ -18,7 +19,6 @@ import {
   u64,
 } from '../../../test-support/wire-records.ts'
 import { Turn } from '../../turn.ts'
-import { MirrorRegistry } from '../directory/roles/mirror-registry.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import * as wire from '../records/wire/mirror-codec.ts'
 import { Replica } from './replica.ts'
@@ -78,9 +78,7 @@ class Mirror {
       queueByUid: () => this.queue,
       member: () => undefined,
     }
-    this.registry = new MirrorRegistry({
-      isAnnounced: () => true,
-      catchUp() {},
+    const { table, registry } = mirrorNode({
       nodeId: B,
       metadata: { current: metadata, isStored: () => true },
       account: { ofVhost: () => ({ lease: () => ({ resizeAdmitted, release: () => resizeAdmitted(0) }) }) },
@@ -91,17 +89,15 @@ class Mirror {
       log: SILENT_LOG,
       publisher: { setDemotion() {}, considerMirrors() {}, reviewDisk() {}, mirrorWritable() {} },
       extensionHook: this,
-      localQueue() {},
-      dormantQueue() {},
-      localQueues: () => [],
-      claimRecovered() {},
       openLane: () => this.lane,
     })
-    this.table = this.registry.replicas
+    this.entries = table
+    this.registry = registry
+    this.table = registry.replicas
   }
 
   get replica() {
-    return this.table.find(UID)
+    return this.entries.replica(UID)
   }
 
   receive(kind, ...fields) {
@@ -201,7 +197,7 @@ describe.each(['open', 'dormant', 'woken'])('a replica that is %s (SLEEP-2)', (s
   })
 
   test.each([true, false])('hands its notes and producers to the next leader, if durable is %s', (durable) => {
-    const replica = inState({ durable }, [['floor x', 'text']]).registry.release(UID)
+    const replica = inState({ durable }, [['floor x', 'text']]).table.awake(UID)
     replica.handOver()
 
     expect(replica.notes.get('floor x')).toBe('text')

@@ -1,9 +1,9 @@
 /**
- * This node's replicas of the queues that other nodes lead. Each replica is either open or dormant. An open one is
- * charged to its vhost (OPENING-6).
+ * Creates this node's replicas of the queues that other nodes lead, and lets them fall asleep and wake. An open replica
+ * is charged to its vhost (OPENING-6).
  */
 
-import { type QueueUid, WORK } from '@warren/kernel'
+import { present, type QueueUid, WORK } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import type { Account, Lease } from '@warren/resources'
 import type { DormantReplica } from './dormant-replica.ts'
@@ -12,24 +12,31 @@ import { Replica, type ReplicaHost } from './replica.ts'
 /** The heap memory of an open replica without messages, beyond that of a dormant one. */
 export const OPEN_REPLICA_BYTES = 5_120
 
+/** The replicas' part of `RoleTable`. */
+interface ReplicaEntries {
+  replica(uid: QueueUid): Replica | DormantReplica | undefined
+  dormantReplicas(): Iterable<DormantReplica>
+  add(uid: QueueUid, replica: Replica | DormantReplica): void
+  remove(uid: QueueUid, replica: Replica | DormantReplica): void
+}
+
 export class ReplicaTable {
   /** How often a replica has fallen asleep, and has woken. */
   readonly counts = { sleeps: 0, wakes: 0 }
+  dormantCount = 0
   readonly #host: ReplicaHost
   readonly #account: Account
+  readonly #table: ReplicaEntries
+  /** The replicas that are open. Periodic work visits only these. */
   readonly #open = new Map<QueueUid, Replica>()
   /** One for each open replica. */
   readonly #leases = new Map<QueueUid, Lease>()
-  readonly #dormant = new Map<QueueUid, DormantReplica>()
   #dormantIdBytes = 0
 
-  constructor(host: ReplicaHost, account: Account) {
+  constructor(host: ReplicaHost, account: Account, table: ReplicaEntries) {
     this.#host = host
     this.#account = account
-  }
-
-  get dormantCount(): number {
-    return this.#dormant.size
+    this.#table = table
   }
 
   /** The memory of the replicas' deduplication ids. O(open replicas). */
@@ -42,20 +49,12 @@ export class ReplicaTable {
   /** The last index of each replica that has deduplication ids. */
   *lastIndexesWithIds(): Iterable<readonly [QueueUid, number]> {
     for (const [uid, { notes, lastIndex }] of this.#open) if (notes.idBytes > 0) yield [uid, lastIndex]
-    for (const [uid, { idBytes, lastIndex }] of this.#dormant) if (idBytes > 0) yield [uid, lastIndex]
-  }
-
-  find(uid: QueueUid): Replica | DormantReplica | undefined {
-    return this.#open.get(uid) ?? this.#dormant.get(uid)
+    for (const { uid, idBytes, lastIndex } of this.#table.dormantReplicas()) if (idBytes > 0) yield [uid, lastIndex]
   }
 
   /** Hot. */
   findOpen(uid: QueueUid): Replica | undefined {
     return this.#open.get(uid)
-  }
-
-  findDormant(uid: QueueUid): DormantReplica | undefined {
-    return this.#dormant.get(uid)
   }
 
   allOpen(): Iterable<Replica> {
@@ -64,18 +63,18 @@ export class ReplicaTable {
 
   *uids(): Iterable<QueueUid> {
     yield* this.#open.keys()
-    yield* this.#dormant.keys()
+    for (const { uid } of this.#table.dormantReplicas()) yield uid
   }
 
   /** The metadata of a queue that this node mirrors has changed. A dormant replica only takes the record. */
   follow(record: QueueRecord): void {
-    this.#open.get(record.uid)?.follow(record)
-    this.#dormant.get(record.uid)?.follow(record, this.#host.nodeId)
+    this.#table.replica(record.uid)?.follow(record, this.#host.nodeId)
   }
 
   /** Adds an empty, open replica. `isBlank` is as in `Replica`. */
   create(record: QueueRecord, isBlank = false): Replica {
     const replica = new Replica(record, this.#host, isBlank)
+    this.#table.add(record.uid, replica)
     this.#open.set(record.uid, replica)
 
     // The leader has admitted the open queue, and its confirms wait for this replica.
@@ -87,8 +86,8 @@ export class ReplicaTable {
 
   /** Finds the replica, and wakes it if it is dormant. */
   awake(uid: QueueUid): Replica | undefined {
-    const dormant = this.#dormant.get(uid)
-    if (dormant === undefined) return this.#open.get(uid)
+    const dormant = this.#table.replica(uid)
+    if (dormant?.isDormant !== true) return dormant
 
     this.remove(uid)
     const replica = this.create(dormant.record)
@@ -99,25 +98,26 @@ export class ReplicaTable {
   }
 
   sleep(replica: Replica, record: QueueRecord): void {
-    this.#removeOpen(replica.uid)
+    this.remove(replica.uid)
     this.addDormant(replica.fallAsleep(record))
     this.counts.sleeps += 1
   }
 
   addDormant(dormant: DormantReplica): void {
-    this.#dormant.set(dormant.uid, dormant)
+    this.#table.add(dormant.uid, dormant)
+    this.dormantCount += 1
     this.#dormantIdBytes += dormant.idBytes
     this.#host.turn.scheduler.charge(WORK.dormantQueue + dormant.size)
   }
 
   /** Removes the replica without releasing its messages. */
   remove(uid: QueueUid): void {
-    this.#dormantIdBytes -= this.#dormant.get(uid)?.idBytes ?? 0
-    this.#dormant.delete(uid)
-    this.#removeOpen(uid)
-  }
-
-  #removeOpen(uid: QueueUid): void {
+    const replica = present(this.#table.replica(uid))
+    this.#table.remove(uid, replica)
+    if (replica.isDormant) {
+      this.dormantCount -= 1
+      this.#dormantIdBytes -= replica.idBytes
+    }
     this.#open.delete(uid)
     this.#leases.get(uid)?.release()
     this.#leases.delete(uid)

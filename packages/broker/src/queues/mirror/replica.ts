@@ -72,6 +72,8 @@ export interface ReplicaHost {
 const ABSENT_INDEXES_MAX = 65_536
 
 export class Replica implements TurnMember {
+  readonly role = 'replica'
+  readonly isDormant = false
   isFlushScheduled = false
   /** Whether the host has listed this replica for the next log sync. */
   isListed = false

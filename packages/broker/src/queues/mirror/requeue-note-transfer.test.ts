@@ -108,7 +108,7 @@ test.each([1, 6, 12])('a failover after %i slices to a waking replica loses no c
   while (indexes.length < COUNT) indexes.push((await cluster.take(queue)).index)
   for (const index of indexes) queue.settle(index, 'requeue')
   await cluster.pass(6_000)
-  expect(cluster.node('b').directory.replicas.findDormant(uid)).toBeDefined()
+  expect(cluster.node('b').directory.replica(uid)?.isDormant).toBe(true)
 
   // The twelfth slice is the last. The spy counts those of both mirrors.
   for (const { turn } of cluster.nodes) turn.sliceMessages = 128

@@ -5,6 +5,7 @@ import { NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { B, C, type RecordChanges, recordWith } from '../../../test-support/queue-fakes.ts'
 import type { ConsumeOptions, QueueError, QueueOperations } from '../../queue-operations.ts'
+import { RoleTable } from '../directory/roles/role-table.ts'
 import * as wire from '../records/wire/peer-codec.ts'
 import type { PeerConnections } from './peers/peer-connections.ts'
 import { type RemoteQueue, RemoteQueues } from './remote-queue.ts'
@@ -38,13 +39,15 @@ function open(changes: RecordChanges = {}) {
   }
   const waiting: (() => void)[] = []
   const buffer = { leader: B, takesPublishes: true, afterPublishes: (action: () => void) => waiting.push(action) }
+  const table = new RoleTable()
   const queues = new RemoteQueues(
     { get: () => ({ client }) } as unknown as PeerConnections,
     { of: () => buffer, find: () => undefined } as unknown as ResendBuffers,
     new NodeMemory({ soon() {} }).open(),
+    table,
   )
   const done: Done = (result) => calls.push(result.ok ? 'ok' : result.error.kind)
-  return { calls, record, client, buffer, waiting, queues, done, handle: queues.open(record) }
+  return { calls, record, client, buffer, waiting, table, queues, done, handle: queues.open(record) }
 }
 
 const deleting = (ifUnused: boolean, ifEmpty: boolean) => (queue: RemoteQueue, done: Done) =>
@@ -136,10 +139,10 @@ describe('a changed record', () => {
     [{ state: 'down' }, { state: 'running', epoch: 9 }, [], true],
     [{ state: 'down' }, { leader: C }, ['abandon'], false],
   ])('from %j to %j makes the calls %j', (before, changes, expected, keepsHandle) => {
-    const { calls, record, queues, handle } = open(before)
+    const { table, calls, record, queues, handle } = open(before)
     const changed = recordWith(changes, record)
     queues.update(changed)
-    expect([calls, queues.has(record.uid), handle.record]).toEqual([expected, keepsHandle, changed])
+    expect([calls, table.get(record.uid) !== undefined, handle.record]).toEqual([expected, keepsHandle, changed])
   })
 
   test('with mirrors gives the queue a buffer, which it keeps when they are gone (RESEND-4)', () => {
@@ -155,8 +158,8 @@ test.each([
   ['promoted', 'abandon'],
   ['forget', 'forget'],
 ] as const)('`%s` ends the use of a queue', (method, call) => {
-  const { calls, record, queues } = open()
+  const { table, calls, record, queues } = open()
   queues[method](record.uid)
   queues.update(record)
-  expect([calls, [...queues.uids()]]).toEqual([[call], []])
+  expect([calls, [...table.remotes.keys()]]).toEqual([[call], []])
 })

@@ -231,6 +231,22 @@ function answered<Value>(
   )
 }
 
+/** A remote queue that is in use on this node. */
+export interface RemoteUse {
+  readonly role: 'remote'
+  readonly isDormant: false
+  readonly facts: RemoteQueueFacts
+  readonly lease: Lease
+  handle: RemoteQueue
+}
+
+/** The remote queues' part of `RoleTable`. */
+interface RemoteEntries {
+  readonly remotes: ReadonlyMap<QueueUid, RemoteUse>
+  addRemote(uid: QueueUid, use: RemoteUse): void
+  removeRemote(uid: QueueUid): void
+}
+
 /**
  * The handles of the remote queues that are in use on this node. A handle lasts as long as its queue has that leader,
  * and is charged to the queue's vhost.
@@ -239,32 +255,18 @@ export class RemoteQueues {
   readonly #links: PeerConnections
   readonly #resendBuffers: ResendBuffers
   readonly #account: Account
-  readonly #queues = new Map<
-    QueueUid,
-    { readonly facts: RemoteQueueFacts; readonly lease: Lease; handle: RemoteQueue }
-  >()
+  readonly #table: RemoteEntries
 
-  constructor(links: PeerConnections, resendBuffers: ResendBuffers, account: Account) {
+  constructor(links: PeerConnections, resendBuffers: ResendBuffers, account: Account, table: RemoteEntries) {
     this.#account = account
     this.#links = links
     this.#resendBuffers = resendBuffers
-  }
-
-  get size(): number {
-    return this.#queues.size
-  }
-
-  uids(): Iterable<QueueUid> {
-    return this.#queues.keys()
-  }
-
-  has(uid: QueueUid): boolean {
-    return this.#queues.has(uid)
+    this.#table = table
   }
 
   /** The queue's current handle, if the queue is in use here. */
   find(uid: QueueUid): RemoteQueue | undefined {
-    const known = this.#queues.get(uid)
+    const known = this.#table.remotes.get(uid)
     if (known?.handle.isOutdated === true) known.handle = new RemoteQueue(known.facts, known.handle.client)
     return known?.handle
   }
@@ -274,13 +276,13 @@ export class RemoteQueues {
     const handle = new RemoteQueue(facts, this.#links.get(record.leader).client)
     const lease = this.#account.ofVhost(record.vhost).lease('remote')
     lease.resizeAdmitted(HANDLE_BYTES) // The queue was admitted when it was declared.
-    this.#queues.set(record.uid, { facts, lease, handle })
+    this.#table.addRemote(record.uid, { role: 'remote', isDormant: false, facts, lease, handle })
     return handle
   }
 
   /** A leader that `mayReturn` keeps its consumers while the session lasts. It would take a cancel for their departure. */
   update(record: QueueRecord, mayReturn: boolean): void {
-    const known = this.#queues.get(record.uid)
+    const known = this.#table.remotes.get(record.uid)
     if (known === undefined) return
     const before = known.facts.record
     known.facts.record = record
@@ -296,18 +298,18 @@ export class RemoteQueues {
 
   /** This node now leads the queue. Its consumers move here, whether or not the previous leader has cancelled them. */
   promoted(uid: QueueUid): void {
-    this.#queues.get(uid)?.handle.client.abandonQueue(uid, true)
+    this.#table.remotes.get(uid)?.handle.client.abandonQueue(uid, true)
     this.#remove(uid)
   }
 
   forget(uid: QueueUid): void {
-    this.#queues.get(uid)?.handle.client.forgetQueue(uid)
+    this.#table.remotes.get(uid)?.handle.client.forgetQueue(uid)
     this.#remove(uid)
   }
 
   #remove(uid: QueueUid): void {
-    this.#queues.get(uid)?.lease.release()
-    this.#queues.delete(uid)
+    this.#table.remotes.get(uid)?.lease.release()
+    this.#table.removeRemote(uid)
   }
 
   #resendBufferOf(record: QueueRecord): ResendBuffer | undefined {

@@ -27,7 +27,7 @@ describe('a queue that is up to date', () => {
     await cluster.send(uid, 2)
     await cluster.consume(uid, 1)
     await cluster.pass(3 * IDLE_MS)
-    expect(cluster.node(STANDBY).directory.replicas.findDormant(uid), 'STANDBYCOPY-4').toBeDefined()
+    expect(cluster.node(STANDBY).directory.replica(uid)?.isDormant, 'STANDBYCOPY-4').toBe(true)
 
     await cluster.send(uid, 1)
     expect(cluster.node().directory.dormant.find(uid)?.size, 'the queue has stayed dormant').toBe(2)

@@ -30,7 +30,7 @@ function start(nodeId) {
     clock: time,
     timers: time,
     openLane: () => lane,
-    isIdle: () => true,
+    roles: () => ({ isIdle: () => true }),
   })
   standby.reconcile()
   return { standby, metadata, lane, time }

@@ -40,9 +40,7 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
   readonly #openLane: StandbyFeedsOptions['openLane']
   #isStopped = false
 
-  constructor(
-    options: StandbyFeedsOptions & StandbyReplicasOptions & Pick<MessageRepairDependencies, 'log' | 'holderOf'>,
-  ) {
+  constructor(options: StandbyFeedsOptions & StandbyReplicasOptions & Pick<MessageRepairDependencies, 'log'>) {
     this.feeds = new StandbyFeeds(options)
     this.replicas = new StandbyReplicas(options)
     this.#openLane = options.openLane
@@ -55,7 +53,11 @@ export class QueueStandby implements StandbyRecords, StandbyStore {
     const repaired = (record: QueueRecord, source: NodeId): void => {
       for (const node of standbysOf(record)) if (node !== source) this.feeds.feedOf(node)?.sessionWanted(record.uid)
     }
-    this.repair = new MessageRepair({ ...options, client, repaired })
+    const holderOf = (uid: QueueUid) => {
+      const leader = options.table.leader(uid)
+      return leader === undefined ? options.replicas.awake(uid) : leader.awake()
+    }
+    this.repair = new MessageRepair({ ...options, client, repaired, holderOf })
   }
 
   verification(): LogVerification {

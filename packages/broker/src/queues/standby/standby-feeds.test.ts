@@ -77,9 +77,9 @@ class Primary {
       standbySyncBytesPerSecond,
       commits: { parts: () => this.parts },
       openLane: (node) => this.lanes.get(node),
-      isIdle: () => false,
+      roles: () => ({ isIdle: () => false }),
       localHandle: () => this.handle,
-      storedBytes: () => 5_000,
+      table: { leader: () => ({ storedBytes: 5_000 }) },
     })
     this.feeds.reconcile()
     this.feed = this.feeds.feedOf(C)

@@ -45,11 +45,9 @@ export interface StandbyFeedsOptions {
   readonly standbySyncBytesPerSecond?: number | undefined
   readonly commits?: { parts?(): readonly CommitPart[] } | undefined
   readonly openLane: (node: NodeId) => StandbyLane | undefined
-  /** As `QueueRoles.isIdle`. */
-  readonly isIdle: (record: QueueRecord) => boolean
+  readonly roles: () => { isIdle(record: QueueRecord): boolean }
   readonly localHandle: (uid: QueueUid) => LocalHandle | undefined
-  /** The body bytes of an open or dormant queue. */
-  readonly storedBytes: (uid: QueueUid) => number
+  readonly table: { leader(uid: QueueUid): LocalHandle | undefined }
 }
 
 export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
@@ -246,7 +244,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
   /** QUEUEMARK-3. A conversion to a quorum queue makes the transient messages durable. */
   #changed(before: QueueRecord, queue: QueueRecord): void {
-    const { nodeId, storedBytes } = this.#options
+    const { nodeId, table } = this.#options
     const isLedAlike =
       before.leader === queue.leader &&
       before.epoch === queue.epoch &&
@@ -263,7 +261,8 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
 
     for (const node of this.#leads(queue) ? standbysOf(queue) : []) {
       const isNew = !isStandbyOf(before, node)
-      if (isNew || !isCopiedAlike) this.feedOf(node)?.fallBehind(queue.uid, isNew ? storedBytes(queue.uid) : 0)
+      const bytes = isNew ? (table.leader(queue.uid)?.storedBytes ?? 0) : 0
+      if (isNew || !isCopiedAlike) this.feedOf(node)?.fallBehind(queue.uid, bytes)
     }
   }
 
@@ -272,7 +271,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
   }
 
   #queuesOf(node: NodeId): FedQueues {
-    const { metadata, isIdle, localHandle } = this.#options
+    const { metadata, roles, localHandle } = this.#options
     const isFed = (record: QueueRecord): boolean => isStandbyOf(record, node) && this.#leads(record)
     const recordOf = (uid: QueueUid): QueueRecord | undefined => {
       const record = metadata.current.queueByUid(uid)
@@ -286,7 +285,7 @@ export class StandbyFeeds implements StandbySource, StandbyWriter, FeedHost {
       has: (uid) => recordOf(uid) !== undefined,
       find: (uid) => {
         const record = recordOf(uid)
-        return record && { record, handle: isIdle(record) ? undefined : localHandle(uid) }
+        return record && { record, handle: roles().isIdle(record) ? undefined : localHandle(uid) }
       },
     }
   }

@@ -1,5 +1,5 @@
 /**
- * A standby member's side of the replication sessions (decision 0069). Its replicas are those of `MirrorRegistry`, and
+ * A standby member's side of the replication sessions (decision 0069). Its replicas are those of `ReplicaTable`, and
  * the log recovers them as any others. `DeferredChanges` and `PrimaryPeer` state the rules for releases and marks.
  *
  * STANDBYCOPY-1 A message is logged at once, even a transient one. Settlements and notes are deferred, and so are the stale
@@ -58,8 +58,9 @@ export interface StandbyReplicasOptions extends PrimaryPeerHost {
   /** With Infinity, no replica is ever dormant. */
   readonly dormantAfterMs: number
   readonly openLane: (node: NodeId) => MirrorLane | undefined
-  /** The node's `MirrorRegistry`. Not called during construction. */
-  readonly registry: () => { readonly replicas: ReplicaTable; hold(record: QueueRecord): Replica }
+  readonly replicas: ReplicaTable
+  /** Not called during construction. */
+  readonly roles: () => { openReplica(record: QueueRecord): Replica }
 }
 
 export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHost {
@@ -132,7 +133,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   replicaOf(copy: StandbyCopy): Replica {
-    const { replicas } = this.#options.registry()
+    const { replicas } = this.#options
     copy.idleTicks = 0
     const open = replicas.findOpen(copy.uid)
     if (open !== undefined) return open
@@ -143,12 +144,12 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   /** This node's replica for a leader's fetch, also if it has had no session since the start. */
   find(uid: QueueUid): Replica | undefined {
-    const { nodeId, metadata, registry } = this.#options
+    const { nodeId, metadata, roles } = this.#options
     const record = metadata.current.queueByUid(uid)
     if (record === undefined || !isRestoreSource(record, nodeId) || isStream(record)) return undefined
 
     const copy = this.#copies.get(uid)
-    return copy === undefined ? registry().hold(record) : this.replicaOf(copy)
+    return copy === undefined ? roles().openReplica(record) : this.replicaOf(copy)
   }
 
   /** The lane to the node has closed, and its sessions with it. */
@@ -178,7 +179,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
     return new QueueVerification(this)
   }
 
-  /** Call before the registry drops any replica because of these events. */
+  /** Call before `QueueRoles` drops any replica because of these events. */
   onEvents(events: readonly MetadataEvent[]): void {
     this.#followRole()
     if (this.#copies.size === 0) return
@@ -228,7 +229,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
   }
 
   #open(peer: PrimaryPeer, uid: QueueUid, epoch: Epoch, opened: MirrorOpen): void {
-    const { metadata, registry } = this.#options
+    const { metadata, roles } = this.#options
     const record = metadata.current.queueByUid(uid)
     const leaderNotes = peer.takeRequeues(opened.session)
     if (!peer.feeds(record) || record.epoch !== epoch || isStream(record)) {
@@ -236,7 +237,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
       return
     }
 
-    const replica = registry().hold(record)
+    const replica = roles().openReplica(record)
     const copy = this.#copies.get(uid) ?? new StandbyCopy(uid)
     this.#copies.set(uid, copy)
     this.#awake.add(copy)
@@ -305,8 +306,7 @@ export class StandbyReplicas implements DeferredChangesHost, QueueVerificationHo
 
   /** A small idle replica falls asleep without ending its session. */
   #sleepIfSmall(copy: StandbyCopy): void {
-    const { metadata, registry, dormantAfterMs } = this.#options
-    const { replicas } = registry()
+    const { metadata, replicas, dormantAfterMs } = this.#options
     const replica = this.#awake.has(copy) ? replicas.findOpen(copy.uid) : undefined
     const record = metadata.current.queueByUid(copy.uid)
     if (replica === undefined || record === undefined || dormantAfterMs === Number.POSITIVE_INFINITY) return

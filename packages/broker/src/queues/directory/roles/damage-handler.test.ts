@@ -176,8 +176,8 @@ test('each message waits for a mirror as long as any other, however long ago one
     log: SILENT_LOG,
     metadata: { current: { member: () => undefined } },
     clock: { nowMs: () => nowMs, wallMs: () => 0 },
-    localQueue: () => queue,
-    replica: () => undefined,
+    table: { leader: () => ({ awake: () => queue }) },
+    replicas: { awake() {} },
   } as unknown as DamageHandlerOptions)
   const tell = (index: number): void => {
     const damaged = { position: index, file: 'f', offset: 0, targets: [{ uid: 7, index, epoch: 1 }] }
@@ -242,11 +242,9 @@ test.each([
   const replica = () => ({ uid: 7, positionOf: () => 100, reportDamaged() {} })
   new DamageHandler({
     messageLog,
-    replica,
-    localQueue() {},
-    dormantQueue() {},
-    localQueues: () => [],
-    standbyDamaged: (uids) => renewed.push(uids),
+    table: { leader() {}, openQueues: new Map() },
+    replicas: { awake: replica },
+    standby: { replicas: { damaged: (uids) => renewed.push(uids) } },
   })
   messageLog.damage.onFound([{ position: 100, targets }], occasion)
 

@@ -16,12 +16,13 @@
 import type { MetadataAccess } from '@warren/cluster'
 import type { Clock, Log, LogIndex, NodeId, QueueUid } from '@warren/kernel'
 import type { DamagedMessage, DamageOccasion, MessageLog } from '@warren/storage'
-import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import { indexesAt, isUnacked, loseMessage } from '../../leader/views/cluster-views.ts'
 import type { Replica } from '../../mirror/replica.ts'
+import type { ReplicaTable } from '../../mirror/replica-table.ts'
 import { lostNote } from '../../records/notes/damage-notes.ts'
-import type { MessageRepair } from '../../standby/fetching/message-repair.ts'
+import type { QueueStandby } from '../../standby/queue-standby.ts'
+import type { RoleTable } from './role-table.ts'
 
 /**
  * How long to wait for a mirror that has not connected yet. A mirror that has the message is awaited while it is in
@@ -35,13 +36,9 @@ export interface DamageHandlerOptions {
   readonly messageLog: MessageLog
   readonly clock: Clock
   readonly log: Log
-  readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
-  readonly dormantQueue: (uid: QueueUid) => LocalHandle | undefined
-  readonly localQueues: () => Iterable<LocalQueue>
-  readonly replica: (uid: QueueUid) => Replica | undefined
-  /** Has these standby replicas ask for a new session. */
-  readonly standbyDamaged?: (uids: readonly QueueUid[] | 'all') => void
-  readonly standbyRepair?: Pick<MessageRepair, 'request'>
+  readonly table: Pick<RoleTable, 'leader' | 'openQueues'>
+  readonly replicas: Pick<ReplicaTable, 'awake'>
+  readonly standby: Pick<QueueStandby, 'replicas' | 'repair'>
 }
 
 interface Found {
@@ -62,17 +59,16 @@ export class DamageHandler {
   }
 
   #found(messages: readonly DamagedMessage[], occasion: DamageOccasion): void {
-    const { localQueue, dormantQueue, replica } = this.#options
     const queues = new Map<LocalQueue, Found[]>()
     const replicas = new Set<Replica>()
     const unknown = new Map(messages.map((message) => [message.position as number, message]))
     for (const message of messages) {
       for (const { uid, index } of message.targets) {
-        const queue = localQueue(uid) ?? dormantQueue(uid)?.awake()
-        const mirror = replica(uid)
+        const queue = this.#options.table.leader(uid)?.awake()
+        const mirror = this.#options.replicas.awake(uid)
         if ((queue ?? mirror)?.positionOf(index) !== message.position) continue
         unknown.delete(message.position)
-        if (queue !== undefined) add(queues, queue, { index, message })
+        if (queue !== undefined) queues.getOrInsert(queue, []).push({ index, message })
         else if (mirror !== undefined) replicas.add(mirror)
       }
     }
@@ -85,7 +81,7 @@ export class DamageHandler {
     if (occasion !== 'found') return
     const uids = Array.from(replicas, ({ uid }) => uid)
     // A damaged record that names no queue can belong to any replica.
-    this.#options.standbyDamaged?.(unknown.size > 0 ? 'all' : uids)
+    this.#options.standby.replicas.damaged(unknown.size > 0 ? 'all' : uids)
   }
 
   /**
@@ -102,10 +98,10 @@ export class DamageHandler {
   /** Searches all queues for the messages whose damaged records do not name their queue. */
   #search(unknown: ReadonlyMap<number, DamagedMessage>, queues: Map<LocalQueue, Found[]>): void {
     const positions = new Set(unknown.keys())
-    for (const queue of positions.size === 0 ? [] : this.#options.localQueues()) {
+    for (const queue of positions.size === 0 ? [] : this.#options.table.openQueues.values()) {
       for (const index of indexesAt(queue, positions)) {
         const message = unknown.get(queue.positionOf(index) ?? 0)
-        if (message !== undefined) add(queues, queue, { index, message })
+        if (message !== undefined) queues.getOrInsert(queue, []).push({ index, message })
       }
     }
   }
@@ -144,7 +140,7 @@ export class DamageHandler {
   /** REPAIR-7. The standby site has only the messages that are in the log. */
   #mayRecoverFromStandby(queue: LocalQueue, { index, message }: Found): boolean {
     if (queue.record.standby === undefined || queue.transientPositionOf(index) !== undefined) return false
-    return this.#options.standbyRepair?.request(queue, index, message) === true
+    return this.#options.standby.repair.request(queue, index, message)
   }
 
   #handOver({ uid, epoch, record }: LocalQueue, to: NodeId): void {
@@ -171,10 +167,4 @@ export class DamageHandler {
     waiting.sinceMs.set(index, sinceMs)
     return nowMs - sinceMs
   }
-}
-
-function add(queues: Map<LocalQueue, Found[]>, queue: LocalQueue, found: Found): void {
-  const known = queues.get(queue)
-  if (known === undefined) queues.set(queue, [found])
-  else known.push(found)
 }

@@ -38,10 +38,9 @@ function open({ holders = [] as string[], state = 'ready' } = {}) {
       propose: (command: unknown, done: (outcome: unknown) => void) => proposals.push({ command, done }),
     },
     clock: new ManualTime(),
-    localQueue,
-    dormantQueue: () => undefined,
-    localQueues: () => [queue],
-    replica: () => undefined,
+    table: { leader: (uid: number) => localQueue(uid) && { awake: () => queue }, openQueues: new Map([[UID, queue]]) },
+    replicas: { awake() {} },
+    standby: { replicas: { damaged() {} } },
   } as unknown as DamageHandlerOptions)
   return { lost, log, proposals, report: damage.onFound }
 }

@@ -55,8 +55,8 @@ function lead(changes = {}, { isDraining = false, returnsCount = 0 } = {}) {
     clock: time,
     timers: time,
     log: SILENT_LOG,
-    localQueue: () => queue,
-    localQueues: () => [queue],
+    table: { openQueues: new Map([[queue.uid, queue]]) },
+    roles: () => ({ transitions: { dropLeftReplicas() {} } }),
     openLane: () => lane,
   })
   const leader = registry.lead(queue, undefined)

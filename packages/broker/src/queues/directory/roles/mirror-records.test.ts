@@ -7,6 +7,7 @@ import { type LogIndex, type NodeId, type Position, present } from '@warren/kern
 import { NodeMemory } from '@warren/resources'
 import type { MessageLog } from '@warren/storage'
 import { describe, expect, test, vi } from 'vitest'
+import { mirrorNode } from '../../../../test-support/mirror-node.ts'
 import { A, B, C, LineLog, type RecordChanges, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { Turn } from '../../../turn.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
@@ -19,7 +20,6 @@ import {
   KIND_MIRROR_OPEN,
 } from '../../records/wire/mirror-codec.ts'
 import type { PeerConnection } from '../../remote/peers/peer-connection.ts'
-import { MirrorRegistry } from './mirror-registry.ts'
 
 const EPOCH = 2
 const APPLIED_INDEX = 50
@@ -30,7 +30,7 @@ const { uid } = MIRRORED
 /** The registry of `B`. `sent` has the kinds of the records that it writes to its lanes. */
 function open(changes: RecordChanges = {}) {
   const [time, log] = [new ManualTime(), new LineLog()]
-  const state = { record: recordWith(changes, MIRRORED), isStored: true, isLaneOpen: true, queues: [] as LocalQueue[] }
+  const state = { record: recordWith(changes, MIRRORED), isStored: true, isLaneOpen: true }
   const sent: number[] = []
   const calls: string[] = []
   const writer = { buffer: Buffer.alloc(256), offset: 0, begin: (kind: number) => sent.push(kind), end() {} }
@@ -55,9 +55,7 @@ function open(changes: RecordChanges = {}) {
     member: () => undefined,
   }
   const turn = new Turn(time)
-  const registry = new MirrorRegistry({
-    isAnnounced: () => true,
-    catchUp() {},
+  const { table, registry, roles } = mirrorNode({
     nodeId: B,
     account: new NodeMemory(time).open(),
     metadata: { current: metadata, isStored: () => state.isStored, propose() {} } as unknown as MetadataAccess,
@@ -74,11 +72,6 @@ function open(changes: RecordChanges = {}) {
     } as unknown as LocalPublisher,
     extensionHook: { mirrored() {} },
     ownPublishes: { releaseDeleted() {} },
-    localQueue: () => state.queues[0],
-    localQueues: () => state.queues,
-    dormantQueue: () => undefined,
-    leads: () => false,
-    claimRecovered: () => undefined,
     openLane: () => (state.isLaneOpen ? (lane as unknown as PeerConnection) : undefined),
   })
 
@@ -100,7 +93,9 @@ function open(changes: RecordChanges = {}) {
     calls,
     lane,
     messageLog,
+    table,
     registry,
+    roles,
     receive,
     /** `A` starts a replication session for an empty queue. */
     openSession: (epoch = EPOCH, mirrorsChangedAt = APPLIED_INDEX) =>
@@ -118,7 +113,7 @@ function open(changes: RecordChanges = {}) {
     survives(ms: number): boolean {
       time.advance(ms)
       registry.tick()
-      return registry.replica(uid) !== undefined
+      return registry.replicas.findOpen(uid) !== undefined
     },
   }
 }
@@ -127,7 +122,7 @@ function inSession() {
   const opened = open()
   opened.openSession()
   opened.sent.length = 0
-  return { ...opened, replica: present(opened.registry.replica(uid)) }
+  return { ...opened, replica: present(opened.registry.replicas.findOpen(uid)) }
 }
 
 describe('the start of a replication session', () => {
@@ -141,15 +136,15 @@ describe('the start of a replication session', () => {
 
   test('waits for the metadata that the leader has applied', () => {
     const { registry, openSession } = open()
-    expect([openSession(EPOCH, APPLIED_INDEX + 1), registry.replica(uid)]).toEqual([false, undefined])
+    expect([openSession(EPOCH, APPLIED_INDEX + 1), registry.replicas.findOpen(uid)]).toEqual([false, undefined])
   })
 
   test.each([
     [EPOCH - 1, false],
     [EPOCH, true],
   ])('waits only while this node has the queue open in an earlier epoch (%i)', (epoch, isTaken) => {
-    const { state, openSession } = open()
-    state.queues.push({ epoch } as LocalQueue)
+    const { table, openSession } = open({ leader: B, mirrors: [A] })
+    table.add(uid, { role: 'leader', record: { epoch } })
     expect(openSession()).toBe(isTaken)
   })
 
@@ -160,13 +155,13 @@ describe('the start of a replication session', () => {
   ])('%s creates no replica', (_name, changes, isLaneOpen) => {
     const { registry, state, sent, openSession } = open(changes)
     state.isLaneOpen = isLaneOpen
-    expect([openSession(), registry.replica(uid), sent]).toEqual([true, undefined, []])
+    expect([openSession(), registry.replicas.findOpen(uid), sent]).toEqual([true, undefined, []])
   })
 
   test('is ignored after one of a later epoch, although the metadata lags (REPLICA-2)', () => {
     const { registry, sent, openSession } = open()
     for (const epoch of [EPOCH + 1, EPOCH]) openSession(epoch)
-    expect([registry.replica(uid)?.epoch, sent]).toEqual([EPOCH + 1, [KIND_MIRROR_HAVE]])
+    expect([registry.replicas.findOpen(uid)?.epoch, sent]).toEqual([EPOCH + 1, [KIND_MIRROR_HAVE]])
   })
 })
 
@@ -175,7 +170,7 @@ describe('a replica', () => {
     const { registry, replica, note } = inSession()
     note('id 0 ', '1 - a')
     note('id 1 ', '2 - b', { epoch: EPOCH - 1 })
-    expect([replica.notes.all(), registry.idBytes]).toEqual([[['id 0 ', '1 - a']], 370])
+    expect([replica.notes.all(), registry.replicas.idBytes]).toEqual([[['id 0 ', '1 - a']], 370])
   })
 
   test('acknowledges once, at the first tick after the node has stored the queue (DRIVER-8)', () => {
@@ -215,24 +210,24 @@ describe('a replica', () => {
 
 describe('a removed mirror', () => {
   test('no longer reports its watermark, and keeps its replica for 5 s from the first removal', () => {
-    const { registry, replica, note, survives } = inSession()
+    const { roles, replica, note, survives } = inSession()
     note('delivered', '2 0:1')
-    registry.leave(REMOVED)
+    roles.transitions.apply(REMOVED, 'sameLeader')
     expect([replica.watermark, survives(4_999)]).toEqual([undefined, true])
-    registry.leave(REMOVED)
+    roles.transitions.apply(REMOVED, 'sameLeader')
     expect(survives(1)).toBe(false)
   })
 
   test.each([{ leader: C }, { epoch: EPOCH + 1 }])('drops its replica at once if the queue now has %j', (changes) => {
-    const { registry } = inSession()
-    registry.leave(recordWith(changes, REMOVED))
-    expect(registry.replica(uid)).toBeUndefined()
+    const { registry, roles } = inSession()
+    roles.transitions.apply(recordWith(changes, REMOVED), 'sameLeader')
+    expect(registry.replicas.findOpen(uid)).toBeUndefined()
   })
 
   test('that is added again keeps its replica', () => {
-    const { registry, survives } = inSession()
-    registry.leave(REMOVED)
-    registry.hold(MIRRORED)
+    const { roles, survives } = inSession()
+    roles.transitions.apply(REMOVED, 'sameLeader')
+    roles.openReplica(MIRRORED)
     expect(survives(5_000)).toBe(true)
   })
 
@@ -251,31 +246,31 @@ test.each([
   { consumerCount: 0, hasSession: true, survives: [false, false] },
   { consumerCount: 1, hasSession: false, survives: [false, false] },
 ])('the replica of a deleted queue stays for 5 s only if deliveries may be in transit: %j', (row) => {
-  const { registry, replica, lane, survives } = inSession()
+  const { roles, replica, lane, survives } = inSession()
   lane.client.consumerCount = row.consumerCount
   if (!row.hasSession) replica.sessionEnded()
-  registry.deleted(uid)
+  roles.transitions.remove(uid, false)
   expect([survives(0), survives(5_000)]).toEqual(row.survives)
 })
 
 test('replicas and leaders forget the producers of the earlier incarnations of a node', () => {
-  const { registry, replica, state } = inSession()
-  const other = open().registry.hold(MIRRORED)
-  state.queues.push({ notes: other.notes } as LocalQueue)
+  const { registry, replica, table } = inSession()
+  const other = open().roles.openReplica(MIRRORED)
+  table.openQueues.set(uid, { notes: other.notes } as LocalQueue)
   const tables = [replica.notes.producers, other.notes.producers]
-  for (const table of tables) for (const incarnation of [1, 2]) table.admit(C, incarnation)
+  for (const each of tables) for (const incarnation of [1, 2]) each.admit(C, incarnation)
   registry.forgetProducers(C, 2)
-  expect(tables.map((table) => Array.from(table.producers(), ({ incarnation }) => incarnation))).toEqual([[2], [2]])
+  expect(tables.map((each) => Array.from(each.producers(), ({ incarnation }) => incarnation))).toEqual([[2], [2]])
 })
 
 test('the leaders and their publishers learn of each tick, and of a lane that closes or becomes writable', () => {
-  const { registry, state, calls } = open()
+  const { registry, table, calls } = open()
   const mirrors = {
     tick: () => calls.push('tick'),
     closed: (node: NodeId) => calls.push(`${node} closed`),
     writable: (node: NodeId) => calls.push(`${node} writable`),
   }
-  state.queues.push({ mirrors } as unknown as LocalQueue)
+  table.openQueues.set(uid, { mirrors } as unknown as LocalQueue)
   registry.tick()
   registry.closed(A)
   registry.writable(C)

@@ -1,7 +1,4 @@
-/**
- * This node's part in mirroring: its replicas of queues that other nodes lead, and the dispatch of mirror records to
- * those replicas and to the queues that it leads.
- */
+/** Passes the mirror records of peers to this node's replicas and to the queues that it leads, and sends their answers. */
 
 import type { MetadataAccess } from '@warren/cluster'
 import { readU32, readU64 } from '@warren/codec'
@@ -16,17 +13,16 @@ import {
   type Timers,
   WORK,
 } from '@warren/kernel'
-import { awaitsRelease, hasAppliedMirrors, hasCompleteCopy, type MetadataEvent, type QueueRecord } from '@warren/model'
+import { hasAppliedMirrors, hasCompleteCopy, type MetadataEvent, type QueueRecord } from '@warren/model'
 import type { IndexRuns } from '@warren/queue'
 import type { Account } from '@warren/resources'
-import type { LocatedMessage, MessageLog, RecoveredQueue } from '@warren/storage'
+import type { LocatedMessage, MessageLog } from '@warren/storage'
 import type { Turn } from '../../../turn.ts'
 import type { ExtensionHook } from '../../deduplication/extension-hook.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { LocalQueue } from '../../leader/local-queue.ts'
 import { flushSoon } from '../../leader/views/cluster-views.ts'
 import { DeferredSessions } from '../../mirror/deferred-sessions.ts'
-import type { DormantReplica } from '../../mirror/dormant-replica.ts'
 import type { FormerMembers } from '../../mirror/former-members.ts'
 import { MessageReferences, type OwnPublishes } from '../../mirror/message-references.ts'
 import { MirrorLeader } from '../../mirror/mirror-leader.ts'
@@ -59,13 +55,16 @@ import {
   writeMirrorRuns,
 } from '../../records/wire/mirror-codec.ts'
 import type { MirrorRecords, PeerConnection } from '../../remote/peers/peer-connection.ts'
+import type { OwnLeadership } from './own-leadership.ts'
+import type { RoleEntry, RoleTable } from './role-table.ts'
 import { SummaryLog } from './summary-log.ts'
 
-/**
- * How long a replica outlives its removal or its queue's deletion. Until the leader knows, its deliveries still refer
- * to the replica.
- */
-const LEAVE_MS = 5_000
+/** The layer above, which changes this node's role when a session starts. */
+interface Roles {
+  find(uid: QueueUid): RoleEntry | undefined
+  openReplica(record: QueueRecord): Replica
+  readonly transitions: { dropLeftReplicas(nowMs: number): void }
+}
 
 interface MirrorRegistryOptions {
   readonly nodeId: NodeId
@@ -80,21 +79,12 @@ interface MirrorRegistryOptions {
   readonly publisher: LocalPublisher
   readonly extensionHook: ExtensionHook
   readonly ownPublishes: OwnPublishes
-  readonly localQueue: (uid: QueueUid) => LocalQueue | undefined
-  readonly dormantQueue: (uid: QueueUid) => { readonly record: QueueRecord } | undefined
-  readonly localQueues: () => Iterable<LocalQueue>
-  /** Whether this incarnation of the node leads the queue. */
-  readonly leads: (queue: QueueRecord) => boolean
-  /** As in `OwnLeadership`. Until then, a sync set may name this node for the replica of its previous incarnation. */
-  readonly isAnnounced: () => boolean
-  /** Updates this node's role for the queue, if that waits for a sweep (SWEEP-2). */
-  readonly catchUp: (uid: QueueUid) => void
-  /** Takes the messages that the log recovered for the queue, unless they were claimed before. */
-  readonly claimRecovered: (uid: QueueUid) => RecoveredQueue | undefined
+  readonly table: RoleTable
+  readonly leadership: Pick<OwnLeadership, 'covers'>
+  readonly roles: () => Roles
   readonly openLane: (node: NodeId) => PeerConnection | undefined
   readonly awaitLanes: (nodes: readonly NodeId[], done: () => void) => void
-  /** A mirror needs a replication session with a queue that is dormant on this node (SLEEP-3). */
-  readonly sessionWanted: (uid: QueueUid, mirror: NodeId) => void
+  readonly dormancy: () => { sessionWanted(uid: QueueUid, mirror: NodeId): void }
 }
 
 export class MirrorRegistry implements ReplicaHost, MirrorRecords {
@@ -103,15 +93,13 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly nodeId: NodeId
   readonly partedReplicas: PartedReplicas
   readonly replicas: ReplicaTable
+  readonly deferred: DeferredSessions
   readonly references: MessageReferences
   readonly slowPeers: SlowPeers
   readonly #options: MirrorRegistryOptions
-  /** The replicas that the metadata no longer lists, and when each will be dropped. */
-  readonly #leaving = new Map<QueueUid, number>()
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   #awaitingSync: Replica[] = []
   readonly #records: SessionRecords
-  readonly #deferred: DeferredSessions
   readonly #leaders: LeaderRounds
   readonly #sessionLog: SummaryLog
   readonly #leaderHost: Omit<MirrorLeaderHost, 'scheduleFlush'>
@@ -119,17 +107,18 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   #lastDormantSession = 0
 
   constructor(options: MirrorRegistryOptions) {
+    const { table, account, turn, clock, timers } = options
     this.#options = options
-    this.#leaders = new LeaderRounds(options)
+    this.#leaders = new LeaderRounds({ turn, clock, timers, localQueues: () => table.openQueues.values() })
     this.#sessionLog = new SummaryLog(options.log, 'info', 'mirror replication session started', options.timers)
     this.messageLog = options.messageLog
     this.turn = options.turn
     this.nodeId = options.nodeId
-    this.replicas = new ReplicaTable(this, options.account)
-    this.#deferred = new DeferredSessions({
-      account: options.account,
-      clock: options.clock,
-      turn: options.turn,
+    this.replicas = new ReplicaTable(this, account, table)
+    this.deferred = new DeferredSessions({
+      account,
+      clock,
+      turn,
       applyRecord: (...record) => this.#records.apply(...record),
     })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
@@ -157,7 +146,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.partedReplicas = new PartedReplicas({
       nodeId: options.nodeId,
       metadata: () => options.metadata.current,
-      leads: options.leads,
+      leads: (queue) => options.leadership.covers(queue),
       lane: (node) => this.#lane(node),
       propose: new SyncSetProposals(proposeWith(options.metadata), options.timers).propose, // Confirms must not wait behind these.
     })
@@ -165,7 +154,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** The application stops. */
   stop(): void {
-    this.#deferred.stop()
+    this.deferred.stop()
     this.#leaders.stop()
     this.slowPeers.lateness.stop()
     this.#sessionLog.flush()
@@ -215,103 +204,11 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     )
   }
 
-  /** This node's replica of the queue. A dormant replica is not woken. */
-  replica(uid: QueueUid): Replica | DormantReplica | undefined {
-    return this.replicas.find(uid)
-  }
-
-  /** The queues that have a replica on this node. */
-  uids(): Iterable<QueueUid> {
-    return this.replicas.uids()
-  }
-
-  /** The memory of the replicas' deduplication ids. */
-  get idBytes(): number {
-    return this.replicas.idBytes
-  }
-
-  /** Finds, wakes or creates this node's replica of a queue that another node leads. */
-  hold(record: QueueRecord): Replica {
-    this.#deferred.finish(record.uid)
-    let replica = this.replicas.awake(record.uid)
-    if (replica === undefined) {
-      const recovered = this.#options.claimRecovered(record.uid)
-      const isInSync = record.syncSet.includes(this.nodeId) && this.#options.isAnnounced()
-      replica = this.replicas.create(record, isInSync && recovered === undefined)
-      if (recovered !== undefined) replica.recover(recovered)
-    }
-    this.#stopLeaving(record.uid)
-    replica.follow(record)
-    return replica
-  }
-
-  /** As `ReplicaTable.follow`, but first finishes a session that a new leader would cut short (DEFERRED-5). */
-  follow(record: QueueRecord): void {
-    if (record.epoch !== this.replicas.findOpen(record.uid)?.epoch) this.#deferred.finish(record.uid)
-    this.replicas.follow(record)
-  }
-
-  /** Removes a replica from the registry without discarding it, as a promotion requires. A dormant replica wakes. */
-  release(uid: QueueUid): Replica | undefined {
-    this.#deferred.finish(uid)
-    const replica = this.replicas.awake(uid)
-    this.forget(uid)
-    return replica
-  }
-
-  /** Removes a replica whose messages the caller has taken over. */
-  forget(uid: QueueUid): void {
-    this.replicas.remove(uid)
-    this.#deferred.drop(uid)
-    this.#stopLeaving(uid)
-  }
-
-  #stopLeaving(uid: QueueUid): void {
-    // No reference can need the sent publishes any longer.
-    if (this.#leaving.delete(uid)) this.#options.ownPublishes.releaseDeleted(uid)
-  }
-
-  /**
-   * This node no longer mirrors the queue, which its leader may not know yet. A replica that may be the last copy
-   * stays.
-   */
-  leave(queue: QueueRecord): void {
-    const { uid, leader, epoch } = queue
-    const replica = this.replicas.find(uid)
-    replica?.markPossiblyOutOfSync()
-    if (replica === undefined || awaitsRelease(queue, this.nodeId)) return
-    if (replica.leader !== leader || replica.epoch !== epoch) this.drop(uid)
-    else this.#dropLater(uid)
-  }
-
-  /** The queue was deleted. The replica stays for a while if deliveries that refer to it may be in transit. */
-  deleted(uid: QueueUid): void {
-    const leader = this.replicas.find(uid)?.leader
-    const client = leader === undefined ? undefined : this.#options.openLane(leader)?.client
-    if (client === undefined || client.consumerCount === 0) this.drop(uid)
-    else this.#dropLater(uid)
-  }
-
-  /** Whether the replica stays only for the deliveries in transit, and will be dropped. */
-  isLeaving(uid: QueueUid): boolean {
-    return this.#leaving.has(uid)
-  }
-
-  #dropLater(uid: QueueUid): void {
-    if (!this.#leaving.has(uid)) this.#leaving.set(uid, this.#options.clock.nowMs() + LEAVE_MS)
-  }
-
-  /** Discards the replica and its messages. */
-  drop(uid: QueueUid): void {
-    this.#deferred.drop(uid)
-    this.release(uid)?.discard(this.#options.metadata.current.queueByUid(uid) === undefined)
-  }
-
   /** Forgets the producers of a node's incarnations below `before`, which will never resend a publish. */
   forgetProducers(of: NodeId, before: number): void {
     const isOver = (node: string, incarnation: number) => node === of && incarnation < before
     for (const replica of this.replicas.allOpen()) replica.forgetProducers(isOver)
-    for (const queue of this.#options.localQueues()) queue.notes.forgetProducers(isOver)
+    for (const queue of this.#options.table.openQueues.values()) queue.notes.forgetProducers(isOver)
   }
 
   durable(upTo: number): void {
@@ -345,9 +242,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.#options.publisher.considerMirrors()
     this.#options.publisher.reviewDisk()
     this.partedReplicas.tick()
-    this.#deferred.review(this.#options.metadata.current, this.nodeId)
+    this.deferred.review(this.#options.metadata.current, this.nodeId)
     this.durable(this.messageLog.durableSequence) // For the replicas that have waited for `isStored`.
-    for (const [uid, untilMs] of this.#leaving) if (untilMs <= nowMs) this.drop(uid)
+    this.#options.roles().transitions.dropLeftReplicas(nowMs)
     for (const replica of this.replicas.allOpen()) if (!replica.hasSession) this.#askForSession(replica.uid)
   }
 
@@ -382,8 +279,8 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   }
 
   closed(node: NodeId): void {
-    for (const queue of this.#options.localQueues()) queue.mirrors?.closed(node)
-    this.#deferred.closed(node)
+    for (const queue of this.#options.table.openQueues.values()) queue.mirrors?.closed(node)
+    this.deferred.closed(node)
     // Such a replica asks its leader for a new session.
     for (const replica of this.replicas.allOpen()) if (replica.leader === node) replica.hasSession = false
     this.#options.publisher.mirrorWritable(node)
@@ -391,7 +288,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** The lane to the node is writable again, so synchronisation and publishers continue. */
   writable(node: NodeId): void {
-    for (const queue of this.#options.localQueues()) queue.mirrors?.writable(node)
+    for (const queue of this.#options.table.openQueues.values()) queue.mirrors?.writable(node)
     this.#options.publisher.mirrorWritable(node)
   }
 
@@ -406,7 +303,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
 
   /** Hot. */
   locate(uid: QueueUid, index: LogIndex): LocatedMessage | undefined {
-    this.#deferred.applyFor(uid, index)
+    this.deferred.applyFor(uid, index)
     const position = this.replicas.findOpen(uid)?.positionOf(index)
     if (position === undefined || this.messageLog.damage.has(position)) return undefined
     this.messageLog.locate(position)
@@ -426,17 +323,17 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       return true
     }
     if (kind === KIND_MIRROR_WAKE) {
-      this.#options.sessionWanted(uid, from)
+      this.#options.dormancy().sessionWanted(uid, from)
       return true
     }
     const isForLeader = (kind >= KIND_MIRROR_HAVE && kind <= KIND_MIRROR_FILL_ACK) || kind === KIND_MIRROR_RESTART
     if (isForLeader) {
-      const queue = this.#options.localQueue(uid)
+      const queue = this.#options.table.openQueues.get(uid)
       if (queue?.epoch === epoch) this.#toLeader(queue, from, kind, buffer, body)
       return true
     }
-    if (this.#deferred.has(uid, from, epoch)) {
-      this.#deferred.add(uid, kind, buffer.subarray(body, end), aheadMs)
+    if (this.deferred.has(uid, from, epoch)) {
+      this.deferred.add(uid, kind, buffer.subarray(body, end), aheadMs)
       return true
     }
     const replica = this.replicas.findOpen(uid)
@@ -477,20 +374,19 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     // Metadata that this node has not applied yet may remove the replica or name another leader.
     if (!hasAppliedMirrors(metadata, record, { node: this.nodeId, mirrorsChangedAt: readU64(buffer, body) }))
       return false
-    this.#options.catchUp(uid)
+    const entry = this.#options.roles().find(uid)
     // This node still leads the queue. When one command moves several queues, their events arrive one at a time.
-    const local = this.#options.localQueue(uid) ?? this.#options.dormantQueue(uid)?.record
-    if (local !== undefined && local.epoch < epoch) return false
+    if (entry?.role === 'leader' && entry.record.epoch < epoch) return false
     // Ignore a leader that has been replaced, or that does not know yet that this node is no longer a mirror. A leader
     // with a newer epoch than the local metadata is accepted.
     if (epoch < record.epoch || !record.mirrors.includes(this.nodeId)) return true
     const lane = this.#lane(from)
     if (lane === undefined && kind === KIND_MIRROR_OPEN) return true
-    const isWaking = this.replicas.findDormant(uid) !== undefined
-    const replica = this.hold(record)
+    const isWaking = entry?.isDormant === true
+    const replica = this.#options.roles().openReplica(record)
     if (epoch < replica.epoch) return true
     replica.aheadMs = aheadMs
-    this.#deferred.drop(uid)
+    this.deferred.drop(uid)
     if (kind === KIND_MIRROR_REQUEUES) {
       const requeues = readMirrorRequeues(buffer, body + 8, end)
       this.turn.scheduler.charge(requeues.notes.length * WORK.note)
@@ -506,7 +402,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     // A synchronised replica may have joined the sync set in a command that this node has yet to apply.
     const mayBePromoted = isComplete || replica.wasSynchronised
     const isDeferred = epoch === replica.epoch && mayBePromoted && replica.wouldGetGap(alive)
-    if (isDeferred) this.#deferred.begin({ replica, leader: from, epoch, opened, aheadMs }, isComplete)
+    if (isDeferred) this.deferred.begin({ replica, leader: from, epoch, opened, aheadMs }, isComplete)
     const have = isDeferred ? replica.undamagedRuns() : replica.open(from, epoch, opened)
     const fields = { vhost: record.vhost, queue: record.name, epoch, alive: alive.total, held: have.total }
     if (!isWaking) this.#sessionLog.add(fields)

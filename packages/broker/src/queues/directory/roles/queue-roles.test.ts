@@ -1,11 +1,13 @@
-/** The calls that `QueueRoles` makes on node `A` for each change of the metadata. All parts are fakes. */
+/** The calls that `QueueRoles` makes on node `A` for each change of the metadata. All parts but the table are fakes. */
 
 import { ManualTime } from '@warren/fakes'
 import type { NodeId } from '@warren/kernel'
 import { livesAlone, type MetadataEvent, type QueueRecord } from '@warren/model'
 import { describe, expect, test } from 'vitest'
 import { A, B, LineLog, type RecordChanges, recordWith } from '../../../../test-support/queue-fakes.ts'
-import { QueueRoles, type QueueRolesDependencies } from './queue-roles.ts'
+import { QueueRoles } from './queue-roles.ts'
+import { RoleTable, UNCLAIMED } from './role-table.ts'
+import type { RoleDependencies } from './role-transitions.ts'
 
 const STREAM = { settings: { stream: {} } } as RecordChanges
 const MIRRORED = { mirrors: [B] }
@@ -30,27 +32,47 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       calls.push([name, typeof subject === 'object' ? subject.uid : subject, ...details].join(' '))
   const known = new Map<number, QueueRecord>(records.map((record) => [record.uid, record]))
   const members = new Map([A, B].map((id) => [id, { id, incarnation: 3 }]))
-  const localQueue = (uid: number) => ({
-    uid,
-    epoch: 1,
-    handle: { uid },
-    record: records.find((record) => record.uid === uid),
-    update: call('update'),
-    stepDown: call('stepDown'),
-    /** Only the forwarding of unsafe messages reads the mirrors. */
-    get mirrors() {
-      calls.push(`forward ${uid}`)
-      return undefined
-    },
-  })
-  const local = new Map(holdings.local?.map((uid) => [uid, localQueue(uid)]))
-  const replica = (uid: number) => ({
-    size: 512,
-    notes: { returnsCount: 0 },
-    markPossiblyOutOfSync: () => calls.push(`out of sync ${uid}`),
-  })
-  const replicas = new Map(holdings.replica?.map((uid) => [uid, replica(uid)]))
+  const table = new RoleTable()
+  table.changed = () => calls.push('changed')
+  function openQueue(uid: number) {
+    const record = queue({}, uid)
+    const opened = {
+      uid,
+      record,
+      handle: { role: 'leader', isDormant: false, uid, record },
+      update: call('update'),
+      stepDown: call('stepDown'),
+      /** Only the forwarding of unsafe messages reads the mirrors. */
+      get mirrors() {
+        calls.push(`forward ${uid}`)
+        return undefined
+      },
+    }
+    table.add(uid, Object.assign(opened.handle, { queue: opened }))
+    table.openQueues.set(uid, opened)
+    return opened
+  }
+  const release = ({ uid, handle }) => table.openQueues.delete(uid) && table.remove(uid, handle)
+  const replicas = new Map()
+  function createReplica(uid: number) {
+    const replica = {
+      role: 'replica',
+      isDormant: false,
+      uid,
+      size: 512,
+      notes: { returnsCount: 0 },
+      follow() {},
+      markPossiblyOutOfSync: () => calls.push(`out of sync ${uid}`),
+      discard: () => calls.push(`drop replica ${uid}`),
+    }
+    table.add(uid, replica)
+    return replicas.set(uid, replica).get(uid)
+  }
   const { remote = [], unclaimed = [] } = holdings
+  for (const uid of holdings.local ?? []) openQueue(uid)
+  for (const uid of holdings.replica ?? []) createReplica(uid)
+  for (const uid of unclaimed) table.add(uid, UNCLAIMED)
+  for (const uid of remote) table.addRemote(uid, { role: 'remote' })
   const leadership = {
     isAnnounced: true,
     covers: ({ leader }: QueueRecord): boolean => leader === A && leadership.isAnnounced,
@@ -71,8 +93,7 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     log,
     turn: { sliceMessages: SLICE_MESSAGES },
     timers: time,
-    publisher: { time: { wallMs: 0 }, queueMoved() {} },
-    changed: () => calls.push('changed'),
+    table,
     links: {
       queueClosed: call('notify peers'),
       forget: call('unlink'),
@@ -80,45 +101,36 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
     },
     resendBuffers: { find() {}, uids: () => [], update: call('resend'), forget: call('end resend') },
     mirrors: {
-      replica: (uid: number) => replicas.get(uid),
       replicas: {
         findOpen: (uid: number) => replicas.get(uid),
-        findDormant() {},
+        awake: (uid: number) => replicas.get(uid),
+        create: ({ uid }: QueueRecord) => createReplica(uid),
+        follow: ({ uid, syncSet }: QueueRecord) => calls.push(`follow ${uid} ${syncSet}`),
+        uids: () => replicas.keys(),
+        remove(uid: number) {
+          table.remove(uid, replicas.get(uid))
+          replicas.delete(uid)
+        },
       },
-      follow: ({ uid, syncSet }: QueueRecord) => replicas.has(uid) && calls.push(`follow ${uid} ${syncSet}`),
-      uids: () => replicas.keys(),
-      release: (uid: number) => replicas.get(uid),
-      hold: (record: QueueRecord) => record,
-      leave: call('leave'),
-      deleted: call('drop replica'),
-      isLeaving: () => false,
+      deferred: { finish() {}, drop() {} },
       forgetProducers: call('forget producers'),
       partedReplicas: { consider: ({ uid, parted }: QueueRecord) => parted.includes(A) && calls.push(`parted ${uid}`) },
     },
     local: {
-      find: (uid: number) => local.get(uid),
-      uids: () => local.keys(),
-      open: ({ uid, epoch }: QueueRecord) =>
-        calls.push(`open ${uid} in ${epoch}`) && local.set(uid, localQueue(uid)).get(uid),
-      release: ({ uid }: QueueRecord) => local.delete(uid),
-      close: call('close'),
+      time: { wallMs: 0 },
+      publisher: { queueMoved() {} },
+      open: ({ uid, epoch }: QueueRecord) => calls.push(`open ${uid} in ${epoch}`) && openQueue(uid),
+      release,
+      close(closed, reason) {
+        release(closed)
+        call('close')(closed, reason)
+      },
       renew: call('renew'),
       times: { hasLease: (uid: number) => holdings.lease?.includes(uid) === true },
       history: { bound: call('bound') },
     },
-    dormant: {
-      find() {},
-      handle() {},
-      begin() {},
-      stepDown() {},
-      follow() {},
-      deleted() {},
-      canFollow: () => false,
-      uids: () => [],
-    },
+    dormant: { find() {}, begin() {}, deleted() {}, canStayDormant: () => false },
     remote: {
-      has: (uid: number) => remote.includes(uid),
-      uids: () => remote,
       update: call('remote'),
       promoted: call('take consumers'),
       forget: call('end remote'),
@@ -130,15 +142,15 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       release: call('release'),
       releaseIfStray: ({ uid }: QueueRecord) => calls.push(`strays ${uid}`),
     },
-  } as unknown as QueueRolesDependencies)
+  } as unknown as RoleDependencies)
   /** Returns the calls that the events of one command cause. */
   const apply = (...events: object[]): string[] => {
     roles.onEvents(events as MetadataEvent[])
     return calls.splice(0)
   }
-  const change = (record: QueueRecord, before = record): string[] => {
+  const change = (record: QueueRecord, before = record, cause = 'sameLeader'): string[] => {
     known.set(record.uid, record)
-    return apply({ kind: 'queueChanged', queue: record, before })
+    return apply({ kind: 'queueChanged', queue: record, before, cause })
   }
   return { time, log, calls, access, members, leadership, roles, apply, change }
 }
@@ -147,7 +159,7 @@ const OPENED = ['open 1 in 1', 'resend 1', 'changed']
 const UPDATED = ['remote 1 false', 'strays 1', 'changed', 'resend 1']
 
 function removed(uid: number, isLost: boolean): string[] {
-  return [`drop replica ${uid}`, `end remote ${uid}`, `end resend ${uid} ${isLost} false`, `release ${uid}`, 'changed']
+  return [`end remote ${uid}`, `end resend ${uid} ${isLost} false`, `release ${uid}`, 'changed']
 }
 
 test('a stream is never idle, and a plain queue is until it is used', () => {
@@ -169,7 +181,7 @@ test.each([
 
 test('a queue is opened once', () => {
   const { roles, calls } = open({ local: [1] })
-  expect([roles.lead(queue()).uid, calls]).toEqual([1, []])
+  expect([roles.transitions.lead(queue()).uid, calls]).toEqual([1, []])
 })
 
 describe('a changed queue', () => {
@@ -183,7 +195,12 @@ describe('a changed queue', () => {
     ['that may be the last copy becomes a replica', { local: [1] }, { leader: B, parted: [A] }, ['parted 1', ...LOST]],
     ['that has left this node is closed', { local: [1] }, { leader: B }, LOST.with(1, 'close 1 leaderDown')],
     ['that is mirrored here is followed', { replica: [1] }, MIRRORED_HERE, ['follow 1 a', ...UPDATED]],
-    ['that is no longer mirrored here is left', { replica: [1] }, { leader: B }, ['leave 1', ...UPDATED]],
+    [
+      'that is no longer mirrored here is left',
+      { replica: [1] },
+      { leader: B },
+      ['out of sync 1', 'drop replica 1', ...UPDATED],
+    ],
     ['that is led here now is opened', { replica: [1] }, {}, ['renew 1', 'take consumers 1', ...OPENED, ...UPDATED]],
   ])('%s', (_name, holdings, changes, expected) => {
     expect(open(holdings).change(queue(changes))).toEqual(expected)
@@ -211,7 +228,7 @@ describe('a changed queue', () => {
     leadership.isAnnounced = false
     expect([change(queue()), change(queue({ leader: B }))]).toEqual([
       ['resend 1'],
-      ['leave 1', 'remote 1 false', 'changed', 'resend 1'],
+      ['remote 1 false', 'changed', 'resend 1'],
     ])
   })
 
@@ -228,20 +245,30 @@ describe('a changed queue', () => {
 })
 
 test.each([
-  ['the target of a move', {}, A, true],
-  ['the target of no move', { move: undefined }, A, false],
-  ['the target of a move that another node has won', {}, B, false],
-  ['promoted from a queue that is down', { state: 'down' }, A, false],
-  ['promoted from the last majority', { quorum: [A] }, A, false],
-  ['promoted by ha-promote-on-failure', { settings: { mirroring: { promoteOnFailure: 'always' } } }, A, false],
-  ['promoted by ha-promote-on-shutdown', { settings: { mirroring: { promoteOnShutdown: 'always' } } }, A, false],
-])('whether a replica outside the sync set counts as in sync when it is %s', (_name, changes, leader, isInSync) => {
-  const before = queue({ leader: B, mirrors: [A], syncSet: [B], move: { to: A }, ...changes } as RecordChanges)
-  expect(
-    open({ replica: [1] })
-      .change(queue({ leader }), before)
-      .includes('follow 1 a'),
-  ).toBe(isInSync)
+  ['move', A, true],
+  ['move', B, false],
+  ['promotion', A, false],
+  ['outOfSyncPromotion', A, false],
+])('after a %s to %s, a replica outside the sync set counts as in sync: %s', (cause, leader, isInSync) => {
+  const before = queue({ leader: 'c', mirrors: [A, B], syncSet: ['c'] } as RecordChanges)
+  const calls = open({ replica: [1] }).change(queue({ leader }), before, cause)
+  expect(calls.includes('follow 1 a')).toBe(isInSync)
+})
+
+test.each([
+  ['outOfSyncPromotion', A, 1],
+  ['outOfSyncPromotion', B, 0],
+  ['promotion', A, 0],
+])('after a %s to %s, this node logs %i losses of messages', (cause, leader, count) => {
+  const { roles, log, change } = open({ replica: [1] })
+  change(queue({ leader }), queue({ leader: 'c', mirrors: [A, B], syncSet: ['c'] } as RecordChanges), cause)
+  roles.stop()
+  expect(log.lines.filter(([, text]) => text.startsWith('unsynchronised mirror promoted'))).toHaveLength(count)
+})
+
+test('the replica of a deleted queue is dropped before the other parts forget the queue', () => {
+  const calls = open({ replica: [1] }).apply({ kind: 'queueDeleted', queue: queue(), reason: 'deleted' })
+  expect(calls).toEqual(['drop replica 1', ...removed(1, false)])
 })
 
 test.each([
@@ -274,8 +301,8 @@ describe('a change of a node', () => {
 
   test.each([
     ['nodeUp', A, ['forget producers a 3', 'renew 3']],
-    ['nodeUp', B, ['forget producers b 3', 'leave 1', ...UPDATED]],
-    ['nodeDown', B, ['leave 1', ...UPDATED]],
+    ['nodeUp', B, ['forget producers b 3', ...UPDATED]],
+    ['nodeDown', B, [...UPDATED]],
     ['memberRemoved', B, ['unlink b', 'forget producers b Infinity']],
   ])('%s of %s', (kind, node, expected) => {
     const { members, apply } = opened()

@@ -83,7 +83,10 @@ test('SWEEP-2: a client never gets the former leader of a queue that the sweep h
 
 test('SWEEP-2: a peer never gets a former leader that a timer has woken during the sweep', async () => {
   const { uids, directory } = await afterSnapshot()
-  directory.dormant.handle(uids.at(-1)).awake()
+  directory
+    .localHandles()
+    .find(({ uid }) => uid === uids.at(-1))
+    .awake()
   expect(directory.queueForPeer(uids.at(-1))).toBeUndefined()
 })
 

@@ -8,6 +8,7 @@ import { A, B, C, metadataWithQueue, recordWith } from '../../../../test-support
 import { Turn } from '../../../turn.ts'
 import type { Note } from '../../records/notes/note-kinds.ts'
 import { noteOf } from '../../records/notes/queue-notes.ts'
+import { RoleTable } from './role-table.ts'
 import { UnclaimedMessages } from './unclaimed-messages.ts'
 
 const { metadata, record } = metadataWithQueue()
@@ -32,13 +33,13 @@ function open(notes: readonly Note[], { indexes = [4, 5], wasLagging = false, is
   const queues = new Map([[uid, recovered as unknown as RecoveredQueue]])
   const turn = new Turn(new ManualTime())
   turn.logDirty = () => logged.push('flush')
-  const unclaimed = new UnclaimedMessages(
-    queues,
-    messageLog as unknown as MessageLog,
+  const dependencies = {
+    table: new RoleTable(),
+    messageLog: messageLog as unknown as MessageLog,
     turn,
-    { current: metadata },
-    () => isConnected,
-  )
+    metadata: { current: metadata },
+  }
+  const unclaimed = new UnclaimedMessages(queues, { ...dependencies, isConnected: () => isConnected })
   return { unclaimed, logged, queues }
 }
 

@@ -16,32 +16,32 @@ import type { Turn } from '../../../turn.ts'
 import { recoveredFeed, releaseInSlices } from '../../mirror/recover-messages.ts'
 import { asPartial } from '../../mirror/replica-parts/log-position.ts'
 import { NOTES } from '../../records/notes/note-kinds.ts'
+import { type RoleTable, UNCLAIMED } from './role-table.ts'
 
 /** A node that has restarted may keep a million queues unclaimed until their leaders have synchronised them. */
 const CHECKED_AT_ONCE = 2_048
 
+interface UnclaimedDependencies {
+  readonly table: RoleTable
+  readonly messageLog: MessageLog
+  readonly turn: Turn
+  readonly metadata: Pick<MetadataAccess, 'current'>
+  readonly isConnected: (node: NodeId) => boolean
+}
+
 export class UnclaimedMessages {
-  readonly #messageLog: MessageLog
-  readonly #turn: Turn
   readonly #queues: RecoveredQueues
-  readonly #metadata: Pick<MetadataAccess, 'current'>
-  readonly #isConnected: (node: NodeId) => boolean
+  readonly #messageLog: MessageLog
+  readonly #dependencies: UnclaimedDependencies
   /** The queues that `releaseStrays` has yet to check in its current round. */
   #unchecked: Iterator<QueueUid, undefined> | undefined = undefined
 
-  constructor(
-    recovered: RecoveredQueues,
-    messageLog: MessageLog,
-    turn: Turn,
-    metadata: Pick<MetadataAccess, 'current'>,
-    isConnected: (node: NodeId) => boolean,
-  ) {
+  constructor(recovered: RecoveredQueues, dependencies: UnclaimedDependencies) {
     this.#queues = recovered
-    this.#messageLog = messageLog
-    this.#turn = turn
-    this.#metadata = metadata
-    this.#isConnected = isConnected
-    if (messageLog.lag.wasSet) this.#dropWatermarks()
+    this.#messageLog = dependencies.messageLog
+    this.#dependencies = dependencies
+    for (const uid of recovered.keys()) dependencies.table.add(uid, UNCLAIMED)
+    if (this.#messageLog.lag.wasSet) this.#dropWatermarks()
   }
 
   /** Deliveries have passed the stored watermarks while the disk was full (DELIVERY-5 in delivery-notes.ts). */
@@ -67,8 +67,9 @@ export class UnclaimedMessages {
   /** Passes the queue's recovered messages to the caller. */
   claim(uid: QueueUid): RecoveredQueue | undefined {
     const recovered = this.#queues.get(uid)
-    this.#queues.delete(uid)
     if (recovered === undefined) return undefined
+    this.#queues.delete(uid)
+    this.#dependencies.table.remove(uid, UNCLAIMED)
     const notes = new Map(recovered.notes)
     for (const [key, text] of recovered.notes) {
       if (!this.#isOfEndedProducer(key, text)) continue
@@ -86,7 +87,7 @@ export class UnclaimedMessages {
     const { uid, leader } = record
     const recovered = this.#queues.get(uid)
     if (recovered === undefined || keepsCopy(record, nodeId)) return
-    if (!this.#isConnected(leader)) return
+    if (!this.#dependencies.isConnected(leader)) return
 
     // POSITION-2. The other notes refer to the released messages.
     if (recovered.indexes.length > 0) asPartial(this.#messageLog, uid, recovered)
@@ -94,7 +95,7 @@ export class UnclaimedMessages {
     const { firsts, counts, size } = IndexRuns.of(recovered.indexes)
     if (size > 0) this.#messageLog.appendSettle(uid, recovered.lastEpoch, recovered.lastIndex, firsts, counts, size)
     this.release(uid)
-    this.#turn.logDirty() // A new replica is in sync only once all earlier appends are durable.
+    this.#dependencies.turn.logDirty() // A new replica is in sync only once all earlier appends are durable.
   }
 
   /** Called periodically. Checks a limited number of queues, and continues with the others in the next call. */
@@ -117,7 +118,7 @@ export class UnclaimedMessages {
     const recovered = this.claim(uid)
     if (recovered === undefined) return
     this.#messageLog.releaseQueue(uid)
-    releaseInSlices(uid, recoveredFeed(recovered), this.#messageLog, this.#turn)
+    releaseInSlices(uid, recoveredFeed(recovered), this.#messageLog, this.#dependencies.turn)
   }
 
   #forget(uid: QueueUid, key: string): void {
@@ -128,7 +129,7 @@ export class UnclaimedMessages {
   #isOfEndedProducer(key: string, text: string): boolean {
     const producer = readProducerNote(key, text)
     if (producer === undefined) return false
-    const member = this.#metadata.current.member(producer.node as NodeId) // The note was written from a node id.
+    const member = this.#dependencies.metadata.current.member(producer.node as NodeId) // The note was written from a node id.
     return member === undefined || producer.incarnation < member.incarnation
   }
 }

@@ -5,6 +5,7 @@ import { NodeMemory } from '@warren/resources'
 import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../../test-support/dormant-fakes.ts'
 import { A, B, recordWith } from '../../../../test-support/queue-fakes.ts'
+import { RoleTable } from '../../directory/roles/role-table.ts'
 import { DormantReplica } from '../../mirror/dormant-replica.ts'
 import { idBytesOf } from '../../records/notes/queue-notes.ts'
 import { DormantQueues } from './dormant-queues.ts'
@@ -23,6 +24,7 @@ function open({ dormantAfterMs = 1_000, isClaimed = false } = {}) {
     clock,
     timers: clock,
     account: new NodeMemory(clock).open(),
+    table: new RoleTable(),
     departureListeners: [],
     messageLog: { ...services.messageLog, releaseFrom() {}, releaseQueue() {} },
     turn: { ...services.turn, scheduler: { units: 0, sliceUnits: 1, charge() {} } },
@@ -32,7 +34,13 @@ function open({ dormantAfterMs = 1_000, isClaimed = false } = {}) {
   const metadata = { current: { member: (node) => members.get(node) } }
   const queues = new DormantQueues(
     local,
-    { metadata, dormantAfterMs, canReach: () => true, lateness: () => NO_LATE_PEERS, mayBeClaimed: () => isClaimed },
+    {
+      metadata,
+      dormantAfterMs,
+      links: { openLane: () => ({ isCongested: false }) },
+      mirrors: { slowPeers: { lateness: NO_LATE_PEERS } },
+      claims: { concernsPeers: () => isClaimed },
+    },
     { flush() {} },
   )
   return {
@@ -88,24 +96,27 @@ describe('VISIT-3', () => {
     [false, 0],
   ])('a new record wakes a queue for an in-sync mirror only if it is from a snapshot (%s)', (isRestored, count) => {
     const { queues, takeWakes } = open()
-    queues.begin(recordWith(MIRRORED))
+    const handle = queues.begin(recordWith(MIRRORED))
     expect(takeWakes(), 'after the start').toBe(1)
 
-    queues.follow(recordWith(MIRRORED), isRestored)
+    queues.follow(handle, recordWith(MIRRORED), isRestored)
     expect(takeWakes()).toBe(count)
   })
 
   test.each([
     ['the mirror is down', ({ members }) => members.set(B, { running: false })],
     ['the node is removed', ({ members }) => members.delete(B)],
-    ['the node is no longer a mirror', ({ queues }) => queues.follow(recordWith({ ...MIRRORED, mirrors: [] }))],
-    ['the queue is down', ({ queues }) => queues.follow(recordWith({ ...MIRRORED, state: 'down' }))],
+    [
+      'the node is no longer a mirror',
+      ({ queues }, handle) => queues.follow(handle, recordWith({ ...MIRRORED, mirrors: [] })),
+    ],
+    ['the queue is down', ({ queues }, handle) => queues.follow(handle, recordWith({ ...MIRRORED, state: 'down' }))],
     ['the application stops', ({ queues }) => queues.stop()],
   ])('a pending visit is cancelled once %s', (_, change) => {
     const node = open()
-    node.queues.begin(recordWith(MIRRORED))
+    const handle = node.queues.begin(recordWith(MIRRORED))
 
-    change(node)
+    change(node, handle)
 
     expect(node.takeWakes()).toBe(0)
   })
@@ -118,12 +129,10 @@ test.each([
   ['wakes to pass its messages to a backup', recoveredWith(), {}, true, false],
 ])('VISIT-6: a former leader %s', (_, recovered, changes, hasBackup, isDormant) => {
   const { queues, departureListeners } = open()
-  const handle = queues.begin(recordWith(), recovered)
+  queues.begin(recordWith(), recovered)
   if (hasBackup) departureListeners.push(() => {})
 
-  queues.stepDown(recordWith({ ...changes, leader: B }))
-
-  expect(handle.hasSteppedDown).toBe(isDormant)
+  expect(queues.canStayDormant(recordWith({ ...changes, leader: B }))).toBe(isDormant)
 })
 
 describe('DORMANT-7', () => {
@@ -134,13 +143,14 @@ describe('DORMANT-7', () => {
   test('the ids, backlogs and deadlines of dormant queues count until the queues leave', () => {
     const { queues, counts, deadlines } = open()
     beginWithId(queues, 1)
-    const { record } = beginWithId(queues, 2)
+    const handle = beginWithId(queues, 2)
     queues.begin(recordWith({ uid: 3 }))
     expect(queues.idBytesByVhost.get('/')).toBe(2 * idBytesOf(ID_TEXT))
     expect([...counts.dormantBacklogs.queues]).toEqual([1, 2])
 
     for (const uid of [1, 3]) queues.deleted(uid)
-    queues.stepDown(record)
+    queues.stepDown(handle, handle.record)
+    expect(handle.hasSteppedDown).toBe(true)
     expect(queues.idBytesByVhost.size).toBe(0)
     expect(counts.dormantBacklogs.queues.size).toBe(0)
     expect(deadlines.size).toBe(0)

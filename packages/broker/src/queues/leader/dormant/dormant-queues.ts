@@ -17,16 +17,17 @@
  */
 
 import type { MetadataAccess } from '@warren/cluster'
-import { assert, type LogIndex, type NodeId, type QueueUid, type VhostName, WORK } from '@warren/kernel'
+import { assert, type LogIndex, type NodeId, present, type QueueUid, type VhostName, WORK } from '@warren/kernel'
 import { type QueueRecord, roleOf } from '@warren/model'
 import type { MemoryRefusal } from '@warren/resources'
 import type { RecoveredQueue } from '@warren/storage'
 import type { DormantReplica } from '../../mirror/dormant-replica.ts'
 import type { FormerMembers } from '../../mirror/former-members.ts'
 import type { MirrorLeader } from '../../mirror/mirror-leader.ts'
-import type { PeerLateness } from '../../mirror/slow-peers/peer-lateness.ts'
+import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
+import type { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
 import { DormantQueue } from '../dormant-queue.ts'
-import { handleOf, LocalHandle, type WakePurpose } from '../local-handle.ts'
+import { LocalHandle, type OpenQueue, type WakePurpose } from '../local-handle.ts'
 import type { LocalQueue } from '../local-queue.ts'
 import type { LocalQueues } from '../local-queues.ts'
 import {
@@ -38,7 +39,7 @@ import {
   mayOweTokens,
 } from './dormant-state.ts'
 import { OpenQueueMemory, type RefusalLog } from './open-queue-memory.ts'
-import { ReplicaVisits, type VisitOptions } from './replica-visits.ts'
+import { ReplicaVisits } from './replica-visits.ts'
 
 /** A queue that has woken only for an expiry, a policy or a backup falls asleep again after this time. */
 const VISIT_MS = 100
@@ -51,17 +52,15 @@ const SWEEP_MS = 1_000
 /** Moving a queue's check takes as long as dropping this many messages. */
 const SWEEP_COST = 32
 
-interface DormancyOptions extends Pick<VisitOptions, 'canReach'> {
-  readonly lateness: () => PeerLateness
+interface DormancyOptions {
   readonly metadata: MetadataAccess
   /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
   readonly dormantAfterMs: number
   /** Whether clients of other nodes may still hold messages of the queue from before a restart (CLAIM-1). */
-  readonly mayBeClaimed: (record: QueueRecord) => boolean
-  /** The open queue has ended, so the sessions with other nodes must not refer to it any more. */
-  readonly retired: (record: QueueRecord) => void
-  /** Announces dormancy to the queue's mirrors. */
-  readonly suspend: (mirrors: MirrorLeader) => FormerMembers
+  readonly claims: { concernsPeers(record: QueueRecord): boolean }
+  readonly mirrors: { readonly slowPeers: SlowPeers; suspend(mirrors: MirrorLeader): FormerMembers }
+  readonly links: { openLane(node: NodeId): MirrorLane | undefined; queueFellAsleep(uid: QueueUid): void }
+  readonly resendBuffers: { update(record: QueueRecord): void }
 }
 
 export class DormantQueues {
@@ -70,9 +69,9 @@ export class DormantQueues {
   /** How often a queue has fallen asleep, has woken, and has begun dormant with recovered or promoted messages. */
   readonly counts = { sleeps: 0, wakes: 0, recovered: 0, promotions: 0 }
   readonly visits: ReplicaVisits
+  size = 0
   readonly #local: LocalQueues
   readonly #options: DormancyOptions
-  readonly #handles = new Map<QueueUid, LocalHandle>()
   readonly #memory: OpenQueueMemory
   #sweptAtMs = Number.NEGATIVE_INFINITY
 
@@ -80,57 +79,43 @@ export class DormantQueues {
     this.#local = local
     this.#options = options
     this.#memory = new OpenQueueMemory(local.account, refusedLog)
+    const { lateness } = options.mirrors.slowPeers
     this.visits = new ReplicaVisits({
       clock: local.clock,
       timers: local.timers,
       turn: local.turn,
       dormantAfterMs: options.dormantAfterMs,
-      canReach: options.canReach,
+      canReach: (node) => options.links.openLane(node)?.isCongested === false,
       hasUnfinishedCommand: () => options.metadata.current.unfinished !== undefined,
       stateOf: (node) => {
         const member = options.metadata.current.member(node)
         if (member === undefined) return 'removed'
         return member.running ? 'running' : 'down'
       },
-      isLate: (node) => options.lateness().isLate(node),
+      isLate: (node) => lateness.isLate(node),
       wakeFor: (uid, mirror) => {
-        const handle = this.#handles.get(uid)
-        if (handle?.record.state !== 'running' || !handle.record.mirrors.includes(mirror)) return
-        if (options.lateness().excludes(handle.record, mirror)) this.visits.postpone(uid, mirror)
+        const handle = local.table.leader(uid)
+        if (handle?.isDormant !== true || handle.record.state !== 'running') return
+        if (!handle.record.mirrors.includes(mirror)) return
+        if (lateness.excludes(handle.record, mirror)) this.visits.postpone(uid, mirror)
         else handle.awake()
       },
     })
   }
 
-  get size(): number {
-    return this.#handles.size
-  }
-
-  /** Undefined unless the queue is dormant. */
-  handle(uid: QueueUid): LocalHandle | undefined {
-    return this.#handles.get(uid)
-  }
-
   find(uid: QueueUid): DormantQueue | undefined {
-    return this.#handles.get(uid)?.dormant
-  }
-
-  uids(): Iterable<QueueUid> {
-    return this.#handles.keys()
-  }
-
-  handles(): Iterable<LocalHandle> {
-    return this.#handles.values()
+    return this.#local.table.leader(uid)?.dormant
   }
 
   *all(): Iterable<DormantQueue> {
-    for (const { dormant } of this.#handles.values()) if (dormant !== undefined) yield dormant
+    for (const { dormant } of this.#local.table.dormantLeaders()) yield present(dormant)
   }
 
   /** DORMANT-6. Begins to lead a queue without opening it. Undefined if the queue must be opened instead. */
   begin(record: QueueRecord, recovered: RecoveredQueue | undefined): LocalHandle | undefined {
     const local = this.#local
-    if (!this.#applies(record) || (recovered !== undefined && this.#options.mayBeClaimed(record))) return undefined
+    if (!this.#applies(record) || (recovered !== undefined && this.#options.claims.concernsPeers(record)))
+      return undefined
 
     // The mirrors of a new queue are in its sync set from the start, so their sessions must not wait for a visit.
     if (record.mirrors.length > 0 && record.epochs.length === 0 && recovered === undefined) return undefined
@@ -144,22 +129,22 @@ export class DormantQueues {
 
     if (dormant.size > 0) this.counts.recovered += 1
     this.visits.review(record, 'noMirror')
-    return this.#beginWith(dormant)
+    return this.beginWith(dormant)
   }
 
-  /** VISIT-6. As `begin`, with this node's dormant replica. The caller drops the replica if the result is defined. */
-  promote(record: QueueRecord, replica: DormantReplica): LocalHandle | undefined {
-    if (!this.#applies(record) || this.#options.mayBeClaimed(record) || mayOweTokens(record)) return undefined
+  /** VISIT-6. The queue for `beginWith`, which takes over the replica's messages. Undefined if it must be opened instead. */
+  promote(record: QueueRecord, replica: DormantReplica): DormantQueue | undefined {
+    if (!this.#applies(record) || this.#options.claims.concernsPeers(record) || mayOweTokens(record)) return undefined
     const dormant = dormantAfterPromotion(record, replica, this.#local)
     if (dormant === undefined) return undefined
 
     // A member of the sync set either has the state of the same announcement, or asks for a session (SLEEP-3).
     this.counts.promotions += 1
     this.#reviewMirrors(dormant)
-    return this.#beginWith(dormant)
+    return dormant
   }
 
-  #beginWith(dormant: DormantQueue): LocalHandle {
+  beginWith(dormant: DormantQueue): LocalHandle {
     const handle = new LocalHandle(dormant.record, this.#local)
     this.#add(handle, dormant)
     this.#local.turn.scheduler.charge(WORK.dormantQueue + dormant.size)
@@ -171,18 +156,9 @@ export class DormantQueues {
     return this.#memory.refusal(record, purpose)
   }
 
-  /**
-   * VISIT-6. Another node leads the queue now, and this node keeps a replica. Returns that replica, or undefined if the
-   * queue is not dormant or must wake first.
-   */
-  stepDown(record: QueueRecord): DormantReplica | undefined {
-    const handle = this.#handles.get(record.uid)
-    const dormant = handle?.dormant
-    if (handle === undefined || dormant === undefined) return undefined
-    if (!this.#applies(record) || !(dormant.isBlank || dormant.hasSettingsOf(record))) return undefined
-    // Only an open queue passes its messages to the running backups (SNAPSHOT-2).
-    if (dormant.size > 0 && this.#local.departureListeners.length > 0) return undefined
-
+  /** VISIT-6. Another node leads the queue now, and `canStayDormant` is true. Returns this node's replica. */
+  stepDown(handle: LocalHandle, record: QueueRecord): DormantReplica {
+    const dormant = present(handle.dormant)
     this.#remove(handle, dormant)
     handle.hasSteppedDown = true
     handle.abandonMoves()
@@ -192,7 +168,7 @@ export class DormantQueues {
   }
 
   /** Opens a dormant queue. */
-  wake(handle: LocalHandle, dormant: DormantQueue): LocalQueue {
+  wake(handle: LocalHandle, dormant: DormantQueue): OpenQueue {
     const { counts, turn } = this.#local
     this.#remove(handle, dormant)
     counts.pastPublished -= dormant.counts.published
@@ -206,30 +182,29 @@ export class DormantQueues {
     return queue
   }
 
-  /** DORMANT-5. Whether a dormant queue needs no waking for this record. False for any other queue. */
-  canFollow(record: QueueRecord): boolean {
+  /** DORMANT-5, VISIT-6. Whether a dormant queue can follow this record, or step down, without waking. */
+  canStayDormant(record: QueueRecord): boolean {
     const dormant = this.find(record.uid)
-    return dormant?.record.leader === record.leader && this.#applies(record) && dormant.canFollow(record)
+    if (dormant === undefined || !this.#applies(record)) return false
+    if (dormant.record.leader === record.leader) return dormant.canFollow(record)
+
+    // Only an open queue passes its messages to the running backups (SNAPSHOT-2).
+    const isInBackup = dormant.size > 0 && this.#local.departureListeners.length > 0
+    return (dormant.isBlank || dormant.hasSettingsOf(record)) && !isInBackup
   }
 
-  /** The metadata of a queue has changed. If the queue is dormant, it takes the record, or wakes without it. */
-  follow(record: QueueRecord, isRestored: boolean): void {
-    const handle = this.#handles.get(record.uid)
-    if (handle === undefined) return
-    if (!this.canFollow(record)) {
-      handle.awake()
-      return
-    }
-
+  /** The metadata of a dormant queue has changed, and `canStayDormant` is true. */
+  follow(handle: LocalHandle, record: QueueRecord, isRestored: boolean): void {
+    const dormant = present(handle.dormant)
     handle.record = record
-    handle.dormant?.follow(record)
-    if (handle.dormant !== undefined) this.#reviewMirrors(handle.dormant)
+    dormant.follow(record)
+    this.#reviewMirrors(dormant)
     if (isRestored) this.visits.review(record, 'noMirror')
   }
 
   /** A mirror has asked for a replication session (SLEEP-3). */
   sessionWanted(uid: QueueUid, mirror: NodeId): void {
-    if (this.#handles.has(uid)) this.visits.request(uid, mirror)
+    if (this.find(uid) !== undefined) this.visits.request(uid, mirror)
   }
 
   /** The sync set may have changed. No member acknowledges anything while the queue is dormant. */
@@ -241,7 +216,7 @@ export class DormantQueues {
 
   /** The queue has been deleted. If it is dormant, its messages are released, or it wakes to report them. */
   deleted(uid: QueueUid): void {
-    const handle = this.#handles.get(uid)
+    const handle = this.#local.table.leader(uid)
     const dormant = handle?.dormant
     if (handle === undefined || dormant === undefined) return
 
@@ -273,7 +248,7 @@ export class DormantQueues {
   stop(): void {
     this.#memory.stop()
     this.visits.stop()
-    for (const handle of this.#handles.values()) handle.abandonMoves()
+    for (const handle of this.#local.table.dormantLeaders()) handle.abandonMoves()
   }
 
   /** Starts to watch a queue that has just been opened. */
@@ -285,7 +260,7 @@ export class DormantQueues {
   }
 
   /** Lets the queue fall asleep if it has had nothing to do since its last check, or at once under memory pressure. */
-  check(queue: LocalQueue): void {
+  check(queue: OpenQueue): void {
     const isIdle = this.#applies(queue.record) && canSleep(queue)
     const activity = isIdle ? queue.activity : BUSY
     const isCrowdedOut = queue.visit !== undefined && this.visits.isCrowded
@@ -319,7 +294,7 @@ export class DormantQueues {
     if (!isEnabled || !this.#memory.isPressed || clock.nowMs() < this.#sweptAtMs + SWEEP_MS) return
     this.#sweptAtMs = clock.nowMs()
 
-    turn.eachInSlices([...this.#local.uids()], SWEEP_COST, (uid) => times.setIdleCheck(uid, 0))
+    turn.eachInSlices([...this.#local.table.openQueues.keys()], SWEEP_COST, (uid) => times.setIdleCheck(uid, 0))
   }
 
   /** Other components keep the few internal queues open. */
@@ -327,17 +302,18 @@ export class DormantQueues {
     return !roleOf(record.name).isInternal && this.#options.dormantAfterMs !== Number.POSITIVE_INFINITY
   }
 
-  #sleep(queue: LocalQueue): void {
+  #sleep(queue: OpenQueue): void {
     const local = this.#local
-    const handle = handleOf(queue)
+    const { handle } = queue
     local.counts.trends.suspend(queue)
     local.remove(queue)
-    const dormant = fallAsleep(queue, local, this.#options.suspend)
+    const dormant = fallAsleep(queue, local, (mirrors) => this.#options.mirrors.suspend(mirrors))
     handle.queue = undefined
     this.#add(handle, dormant)
 
     this.visits.fellAsleep(queue.record)
-    this.#options.retired(queue.record)
+    this.#options.links.queueFellAsleep(queue.uid) // The sessions with other nodes must not refer to the ended queue.
+    this.#options.resendBuffers.update(queue.record)
     this.counts.sleeps += 1
     local.turn.scheduler.charge(WORK.dormantQueue + dormant.size)
   }
@@ -345,7 +321,7 @@ export class DormantQueues {
   #add(handle: LocalHandle, dormant: DormantQueue): void {
     assert(handle.queue === undefined && handle.dormant === undefined, 'DORMANT-7: a queue is counted in one form only')
     handle.dormant = dormant
-    this.#handles.set(handle.uid, handle)
+    this.#local.table.add(handle.uid, handle)
     this.#count(dormant, 1)
     this.#local.times.setDeadline(handle.uid, dormant.deadlineMs)
   }
@@ -353,13 +329,14 @@ export class DormantQueues {
   #remove(handle: LocalHandle, dormant: DormantQueue): void {
     assert(handle.dormant === dormant, 'DORMANT-7: only a counted queue is subtracted')
     handle.dormant = undefined
-    this.#handles.delete(handle.uid)
+    this.#local.table.remove(handle.uid, handle)
     this.#count(dormant, -1)
   }
 
   /** Adds a dormant queue's messages to the node's totals, or subtracts them. */
   #count({ record, size, storedBytes, idBytes }: DormantQueue, sign: 1 | -1): void {
     const totals = this.#local.dormantTotals
+    this.size += sign
     totals.messages += sign * size
     totals.bytes += sign * storedBytes
     totals.idBytes += sign * idBytes

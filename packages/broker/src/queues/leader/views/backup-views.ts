@@ -9,8 +9,7 @@ import type { ScopedId } from '../../deduplication/deduplication.ts'
 import type { RememberedId } from '../../deduplication/remembered-ids.ts'
 import { returnsNote, returnsText } from '../../records/notes/return-notes.ts'
 import { markNextRedelivered, notePriority } from '../inheritance.ts'
-import type { LocalHandle } from '../local-handle.ts'
-import { handleOf } from '../local-handle.ts'
+import type { LocalHandle, OpenQueue } from '../local-handle.ts'
 import type { AdmittedMessage, LocalQueue } from '../local-queue.ts'
 import type { DeliveryHold } from '../pump/delivery-notes.ts'
 import type { NotingQueue } from './noting-queue.ts'
@@ -19,8 +18,8 @@ import type { NotingQueue } from './noting-queue.ts'
 export class SnapshotSource {
   readonly #handle: LocalHandle
 
-  constructor(queue: LocalQueue) {
-    this.#handle = handleOf(queue)
+  constructor(queue: OpenQueue) {
+    this.#handle = queue.handle
   }
 
   get #local(): LocalQueue {
@@ -103,8 +102,8 @@ export class RestoreSink {
   readonly #handle: LocalHandle
   readonly #clock: Clock
 
-  constructor(queue: LocalQueue, clock: Clock) {
-    this.#handle = handleOf(queue)
+  constructor(queue: OpenQueue, clock: Clock) {
+    this.#handle = queue.handle
     this.#clock = clock
   }
 

@@ -115,7 +115,7 @@ test.each(['is readmitted', 'is needed'])('a queue sleeps until its excluded mir
   const { replicas } = cluster.node('b').directory
   const counts = { ...replicas.counts }
   await pass(5000)
-  expect(replicas.findDormant(quorum)).toBeDefined()
+  expect(cluster.node('b').directory.replica(quorum)?.isDormant).toBe(true)
   expect(replicas.counts).toEqual(counts)
 
   if (event === 'is needed') await fail('b')

@@ -39,7 +39,7 @@ export interface ReplicaRestoreDependencies {
   readonly timers: Timers
   readonly log: Log
   readonly client: FetchClient
-  readonly registry: () => { hold(record: QueueRecord): Replica }
+  readonly roles: () => { openReplica(record: QueueRecord): Replica }
   hasDiskAlarm(): boolean
   isStopped(): boolean
 }
@@ -222,7 +222,7 @@ export class ReplicaRestore {
 
   #replica(): Replica {
     if (!this.#isWanted) throw new Error('the restore has ended')
-    const replica = this.#dependencies.registry().hold(this.#record)
+    const replica = this.#dependencies.roles().openReplica(this.#record)
     replica.markPossiblyOutOfSync()
     return replica
   }
