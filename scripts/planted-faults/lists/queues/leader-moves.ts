@@ -50,7 +50,7 @@ export const LEADER_MOVE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('moves', `${QUEUES}/remote/resend/resend-buffer.ts`, `${QUEUES}/remote/resend/resend-buffer.test.ts`, {
     'drops-a-forwarded-message-in-an-outage': [' && !mayWait', '', 'RESEND-8'],
   }),
-  ...faultsIn('moves', `${QUEUES}/directory/await-replication.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
+  ...faultsIn('moves', `${QUEUES}/directory/queue-directory.ts`, `${QUEUES}/remote/resend/hand-on.test.ts`, {
     'stops-before-the-replication': ['unreplicated.length > 0', 'false'],
   }),
   ...faultsIn('moves', `${QUEUES}/remote/resend/keep-unreplicated.ts`, STOP_TEST, {

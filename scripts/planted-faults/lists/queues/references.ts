@@ -6,9 +6,9 @@ const SIMULATED = 'test/sim/mirror.test.ts'
 const SCRIPTED = `${QUEUES}/mirror/message-references.test.ts`
 
 export const REFERENCE_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('references', `${QUEUES}/mirror/session-records.ts`, SIMULATED, {
+  ...faultsIn('references', `${QUEUES}/directory/roles/mirror-registry.ts`, SIMULATED, {
     'acknowledges-beyond-a-missed-message': [
-      'this.#options.askForRestart(replica)\n      replica.sessionEnded()',
+      'this.#answer(replica, KIND_MIRROR_RESTART, undefined)\n      replica.sessionEnded()',
       '',
       'REFERENCE-3',
     ],

@@ -2,7 +2,7 @@ import type { MetadataAccess } from '@warren/cluster'
 import { ManualTime } from '@warren/fakes'
 import { expect, test } from 'vitest'
 import { A, B, type RecordChanges, recordWith } from '../../../test-support/queue-fakes.ts'
-import { GroupHolders } from './group-holders.ts'
+import { GroupHolders } from './delivery-claims.ts'
 import type { QueueHandle } from './message-dispatcher.ts'
 
 /** A client of `A` holds a message of a queue with groups. */

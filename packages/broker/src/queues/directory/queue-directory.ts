@@ -47,12 +47,13 @@ import type { CommitService, ServedQueues } from '../remote/peers/server/peer-se
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import type { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import type { QueueStandby } from '../standby/queue-standby.ts'
-import { awaitReplication } from './await-replication.ts'
-import type { DeliveryClaims } from './delivery-claims.ts'
-import type { GroupHolders } from './group-holders.ts'
+import type { DeliveryClaims, GroupHolders } from './delivery-claims.ts'
 import type { MessageDispatcher, QueueHandle } from './message-dispatcher.ts'
-import type { QueueDirectoryOptions } from './queue-directory-options.ts'
-import { QueueParts } from './queue-parts.ts'
+import { type QueueDirectoryOptions, QueueParts } from './queue-parts.ts'
+
+/** A mirror that does not answer leaves the sync set after three seconds. */
+const REPLICATION_WAIT_MS_MAX = 5_000
+const POLL_MS = 5
 
 export class QueueDirectory implements ServedQueues, LedQueues {
   /** For the memory that outlives a connection. `account.node` has the node's totals. */
@@ -242,12 +243,29 @@ export class QueueDirectory implements ServedQueues, LedQueues {
     awaitLanes({ turn: this.turn, timers: this.timers, links, resendBuffers }, nodes, done)
   }
 
-  /** Before a stop: calls `done` when other nodes have the publishes of this node's clients, or after a deadline. */
+  /**
+   * Call before a stop, when the last client is gone. Calls `done` when other nodes have the publishes of this node's
+   * clients, or after a deadline, and during the call if no publish is under way.
+   *
+   * A node that stops does not see its queues move, and so cannot forward their messages (hand-on.ts). A node that was
+   * declared down waits for the answers too, because it would otherwise save publishes that their leader has just stored.
+   * `keepUnreplicated` saves the publishes that a mirror still lacks after the wait.
+   */
   awaitReplication(done: () => void, isPlanned = true): void {
     const { resendBuffers, streams } = this.#parts
+    // The later messages are those of other nodes, which send them again to the next leader.
+    let unreplicated = Array.from(isPlanned ? this.localQueues() : [], (queue) => ({ queue, index: queue.lastIndex }))
+    const poll = (leftMs: number): void => {
+      // A queue that has moved meanwhile has left its messages to a resend buffer.
+      unreplicated = unreplicated.filter(({ queue, index }) => queue.mirrors?.isReplicating(index) === true)
+      const isUnderWay = unreplicated.length > 0 || resendBuffers.awaitsAnswers || streams.awaitsAnswers()
+      if (isUnderWay && leftMs > 0) this.timers.after(POLL_MS, () => poll(leftMs - POLL_MS))
+      else done()
+    }
+
     // Leaders still answer a node that was declared down, but not one that was removed or has lost a partition.
     if (!isPlanned && this.#metadata.current.member(this.nodeId)?.running !== false) done()
-    else awaitReplication({ timers: this.timers, resendBuffers, streams }, isPlanned ? this.localQueues() : [], done)
+    else poll(REPLICATION_WAIT_MS_MAX)
   }
 
   /** Sets a note. As `whenSafe`, which then includes the note and all earlier notes and settlements. */

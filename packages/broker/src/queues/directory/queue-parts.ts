@@ -7,39 +7,48 @@
  * (`WaitingPublishes`, `MessageDispatcher` and `ResendBuffers`) pass it to each other.
  */
 
+import type { DataLanes, MetadataAccess } from '@warren/cluster'
 import {
   afterOnSharedTick,
+  type Clock,
+  type Log,
   type LogIndex,
   type NodeId,
   type Position,
   type QueueUid,
+  type Random,
+  type Refusals,
   type Timer,
+  type Timers,
   type VhostName,
 } from '@warren/kernel'
 import type { QueueRecord } from '@warren/model'
 import { slotOf } from '@warren/queue'
-import { LimitTable, StorageQuotas, StoredTotals, TransitMemory } from '@warren/resources'
+import { type Account, LimitTable, StorageQuotas, StoredTotals, TransitMemory } from '@warren/resources'
+import type { MessageLog, RecoveredQueues } from '@warren/storage'
 import { UnroutableBudget } from '../../dead-letters/unroutable-budget.ts'
 import type { PublishingDependencies } from '../../publishing/internal-publisher.ts'
+import type { Tracer } from '../../tracing/tracer.ts'
+import type { Turn } from '../../turn.ts'
 import { ExtensionHook } from '../deduplication/extension-hook.ts'
+import type { TransactionAdmission } from '../leader/admission.ts'
 import { DormantQueues } from '../leader/dormant/dormant-queues.ts'
 import type { LocalHandle } from '../leader/local-handle.ts'
 import { LocalPublisher } from '../leader/local-publisher.ts'
 import { LocalQueues } from '../leader/local-queues.ts'
+import type { WatchEndings } from '../leader/pump/machine-host.ts'
 import { PeerConnections } from '../remote/peers/peer-connections.ts'
-import type { ServedQueues } from '../remote/peers/server/peer-server.ts'
+import type { CommitService, ServedQueues } from '../remote/peers/server/peer-server.ts'
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
 import { keepUnreplicated } from '../remote/resend/keep-unreplicated.ts'
 import type { ResendBuffer } from '../remote/resend/resend-buffer.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
+import type { WaitingFolder } from '../remote/waiting/waiting-folder.ts'
 import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
 import { QueueStandby } from '../standby/queue-standby.ts'
-import { DeliveryClaims } from './delivery-claims.ts'
-import { GroupHolders } from './group-holders.ts'
-import { MessageDispatcher, publishingThrough, type QueueHandle } from './message-dispatcher.ts'
-import { publishUnrouted } from './publish-unrouted.ts'
-import type { QueueDirectoryOptions } from './queue-directory-options.ts'
+import { DeliveryClaims, GroupHolders } from './delivery-claims.ts'
+import { MessageDispatcher, publishingThrough, publishUnrouted, type QueueHandle } from './message-dispatcher.ts'
 import { DamageHandler } from './roles/damage-handler.ts'
 import { MirrorRegistry } from './roles/mirror-registry.ts'
 import { OwnLeadership } from './roles/own-leadership.ts'
@@ -47,7 +56,7 @@ import { QueueRoles } from './roles/queue-roles.ts'
 import { RoleTable } from './roles/role-table.ts'
 import { SummaryLog } from './roles/summary-log.ts'
 import { UnclaimedMessages } from './roles/unclaimed-messages.ts'
-import { NO_STREAMS, type StreamPlugin } from './stream-plugin.ts'
+import { NO_STREAMS, type StreamPlugin, type StreamPluginHost } from './stream-plugin.ts'
 
 /** The interval of log compaction, mirror timeouts and other periodic work. */
 const MAINTENANCE_MS = 1_000
@@ -345,4 +354,49 @@ export class QueueParts {
       this.#maintainLater()
     })
   }
+}
+
+/** The dependencies and settings of a node's queues. */
+export interface QueueDirectoryOptions {
+  readonly nodeId: NodeId
+  /** The incarnation of this process. If absent, it is taken to be announced already. */
+  readonly incarnation?: number
+  readonly metadata: MetadataAccess
+  /** If absent, the directory creates a table of its own. */
+  readonly limits?: LimitTable
+  /** For the memory that outlives a connection. */
+  readonly account: Account
+  readonly lanes: DataLanes
+  readonly messageLog: MessageLog
+  /** The messages that `MessageLog.open` recovered. */
+  readonly recovered: RecoveredQueues
+  /** If absent, publishes wait for their queues only in memory. */
+  readonly waitingFolder?: WaitingFolder | undefined
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly log: Log
+  readonly refusals: Refusals
+  /** Publishers wait while the message log has more unsynced bytes than this. */
+  readonly unsyncedBytesMax: number
+  /** An idle queue falls asleep within this time. With Infinity, no queue is ever dormant. */
+  readonly dormantAfterMs: number
+  /** The limit for the unroutable messages that this node retains by default. With 0 it drops them. */
+  readonly unroutableBytesMax: number
+  /** The limit for the missing messages that this node sends to each standby member. If absent, there is none. */
+  readonly standbySyncBytesPerSecond?: number
+  /** The rate limit for synchronising one mirror of a classic queue. If absent, there is none. */
+  readonly mirrorSyncBytesPerSecond?: number | undefined
+  readonly watchEndings?: WatchEndings
+  /** The 32-bit ids of consumers and requests on each peer begin after this one. The simulator makes them wrap around. */
+  readonly lastPeerId?: number | undefined
+  /** If absent, no queue is traced. */
+  readonly tracer?: Tracer | undefined
+  /** If absent, the queues of transactional exchanges refuse every publish. */
+  readonly transactions?: { transactionAdmissionOf(uid: QueueUid): TransactionAdmission | undefined; tick(): void }
+  /** It may be absent only where no client commits a transaction. */
+  readonly commits?: CommitService
+  /** Creates the node's streams. It may be absent only where no stream is ever used. */
+  readonly createStreams?: ((host: StreamPluginHost) => StreamPlugin) | undefined
 }

@@ -1,11 +1,13 @@
-/** Turns the messages that the log recovered into a feed, and releases a feed that no queue or replica needs. */
+/** Converts recovered and replicated messages for a queue or a replica, and releases a feed that neither needs. */
 import {
   HEAD_HAS_TTL,
+  headArrival,
   headBodyBytes,
   headFlags,
   type Position,
   type PositionBatch,
   type QueueUid,
+  writeArrival,
 } from '@warren/kernel'
 import {
   IndexRuns,
@@ -100,4 +102,10 @@ function bodyBytesOf(bodies: Int32Array): number {
 /** `body` is an element of `RecoveredQueue.bodies`. */
 function metaOfBody(body: number): number {
   return body < 0 ? messageMeta(-1 - body, MESSAGE_LOGGED | MESSAGE_TIMED) : messageMeta(body, MESSAGE_LOGGED)
+}
+
+/** Converts the arrival time in the message head at `at` to this node's clock, so that TTLs survive a promotion. */
+export function convertArrival(buffer: Buffer, at: number, aheadMs: number): void {
+  const arrivalMs = Math.max(0, headArrival(buffer, at) + aheadMs)
+  writeArrival(buffer, at, headFlags(buffer, at), arrivalMs)
 }

@@ -5,6 +5,7 @@ import { readU32, readU64 } from '@warren/codec'
 import {
   assert,
   type Clock,
+  contentStartOf,
   type Epoch,
   type Log,
   type LogIndex,
@@ -33,7 +34,6 @@ import { PartedReplicas } from '../../mirror/parted-replicas.ts'
 import { PublishFence } from '../../mirror/publish-fence.ts'
 import type { Replica, ReplicaHost } from '../../mirror/replica.ts'
 import { ReplicaTable } from '../../mirror/replica-table.ts'
-import { SessionRecords } from '../../mirror/session-records.ts'
 import { SlowPeers } from '../../mirror/slow-peers/slow-peers.ts'
 import { proposeWith } from '../../mirror/sync-set-changes.ts'
 import { requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
@@ -43,14 +43,27 @@ import {
   KIND_MIRROR_HAVE,
   KIND_MIRROR_LEAVE,
   KIND_MIRROR_MAY_LEAVE,
+  KIND_MIRROR_MESSAGE,
+  KIND_MIRROR_NOTE,
   KIND_MIRROR_OPEN,
   KIND_MIRROR_REQUEUES,
   KIND_MIRROR_RESTART,
+  KIND_MIRROR_SETTLE,
+  KIND_MIRROR_SLEEP,
+  KIND_MIRROR_SLICE_END,
   KIND_MIRROR_WAKE,
+  MIRROR_FILL,
   MIRROR_HEADER_BYTES,
+  MIRROR_MESSAGE_HEADER_BYTES,
+  MIRROR_NUMBER_BYTES,
+  MIRROR_NUMBERED,
+  MIRROR_REFERENCE,
+  MIRROR_REFERENCE_BYTES,
+  readMirrorNote,
   readMirrorOpen,
   readMirrorRequeues,
   readMirrorRuns,
+  readMirrorSettle,
   writeMirrorNumbers,
   writeMirrorRuns,
 } from '../../records/wire/mirror-codec.ts'
@@ -99,7 +112,6 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
   readonly #options: MirrorRegistryOptions
   /** The replicas that must send an acknowledgement after a log sync. They are usually few among thousands. */
   #awaitingSync: Replica[] = []
-  readonly #records: SessionRecords
   readonly #leaders: LeaderRounds
   readonly #sessionLog: SummaryLog
   readonly #leaderHost: Omit<MirrorLeaderHost, 'scheduleFlush'>
@@ -119,15 +131,9 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
       account,
       clock,
       turn,
-      applyRecord: (...record) => this.#records.apply(...record),
+      applyRecord: (...record) => this.#apply(...record),
     })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
-    this.#records = new SessionRecords({
-      references: this.references,
-      extensionHook: options.extensionHook,
-      askForRestart: (replica) => this.#answer(replica, KIND_MIRROR_RESTART, undefined),
-      dormancyAnnounced: (replica) => this.#dormancyAnnounced(replica),
-    })
     this.slowPeers = new SlowPeers(options)
     this.#leaderHost = {
       slowPeers: this.slowPeers,
@@ -338,7 +344,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     }
     const replica = this.replicas.findOpen(uid)
     if (replica !== undefined) replica.aheadMs = aheadMs
-    if (replica?.leader === from && replica.epoch === epoch) this.#records.apply(replica, kind, buffer, body, end)
+    if (replica?.leader === from && replica.epoch === epoch) this.#apply(replica, kind, buffer, body, end)
     return true
   }
 
@@ -409,6 +415,56 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     writeMirrorRuns(lane.writer, KIND_MIRROR_HAVE, { uid, epoch }, have, session)
     lane.scheduleFlush()
     return true
+  }
+
+  /** Hot. Applies a record that follows the start of a session. The range from `body` to `end` has no header. */
+  #apply(replica: Replica, kind: number, buffer: Buffer, body: number, end: number): void {
+    if (kind === KIND_MIRROR_MESSAGE) {
+      this.#takeMessage(replica, buffer, body, end)
+    } else if (kind === KIND_MIRROR_SETTLE) {
+      readMirrorSettle(buffer, body, replica)
+    } else if (kind === KIND_MIRROR_SLICE_END) {
+      replica.sliceEnded(buffer[body] === 1)
+    } else if (kind === KIND_MIRROR_NOTE) {
+      replica.note(...readMirrorNote(buffer, body, end))
+    } else if (kind === KIND_MIRROR_SLEEP) {
+      this.#dormancyAnnounced(replica)
+    }
+  }
+
+  /** Hot. */
+  #takeMessage(replica: Replica, buffer: Buffer, body: number, end: number): void {
+    const index = readU64(buffer, body) as LogIndex
+    const flags = buffer[body + 8] as number // `isWellFormed` has checked the length.
+    let record = body - MIRROR_HEADER_BYTES + MIRROR_MESSAGE_HEADER_BYTES
+    if ((flags & MIRROR_REFERENCE) !== 0) {
+      this.#takeReference(replica, index, buffer, record)
+      return
+    }
+
+    if ((flags & MIRROR_NUMBERED) !== 0) {
+      replica.numbered(readU32(buffer, record), readU64(buffer, record + 4))
+      record += MIRROR_NUMBER_BYTES
+    }
+    replica.message(index, (flags & MIRROR_FILL) !== 0, buffer, record, end)
+    this.#options.extensionHook.mirrored(replica.vhost, buffer, end)
+  }
+
+  /** Hot. `numbers` is the offset of the producer's number. */
+  #takeReference(replica: Replica, index: LogIndex, buffer: Buffer, numbers: number): void {
+    const sequence = readU64(buffer, numbers + 4)
+    const published = this.references.resolve(replica.uid, sequence, readU32(buffer, numbers + MIRROR_NUMBER_BYTES))
+    if (published === undefined) {
+      // This node no longer has the publish, so it asks the leader for a new session.
+      this.#answer(replica, KIND_MIRROR_RESTART, undefined)
+      replica.sessionEnded() // No later index may be acknowledged without the missing message.
+      return
+    }
+
+    const head = numbers + MIRROR_NUMBER_BYTES + MIRROR_REFERENCE_BYTES
+    replica.numbered(readU32(buffer, numbers), sequence)
+    replica.message(index, false, buffer, head, contentStartOf(buffer, head), published)
+    this.#options.extensionHook.mirrored(replica.vhost, published.source, published.contentEnd)
   }
 
   /** SLEEP-1. A replica that cannot fall asleep asks for another session. */

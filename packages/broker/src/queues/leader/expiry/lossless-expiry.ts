@@ -35,8 +35,7 @@ import type { LocalRequest } from '../../../queue-operations.ts'
 import { Wait, type WaitEndings } from '../../../wait.ts'
 import type { QueuePump } from '../pump/queue-pump.ts'
 import type { QueueTimes } from '../pump/queue-times.ts'
-import { type CheckDependencies, DeletionCheck } from './deletion-check.ts'
-import { ScheduleWatch } from './schedule-watch.ts'
+import { type CheckDependencies, DeletionCheck, ScheduleWatch } from './deletion-check.ts'
 
 /** The most messages that wait for the dead-letter targets. The others stay available to a consumer that returns. */
 const BATCH_MESSAGES = 1_024

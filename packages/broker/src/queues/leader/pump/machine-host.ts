@@ -9,6 +9,7 @@ import {
   type LogIndex,
   type Position,
   type Refusals,
+  type RefusedMessage,
   type Scheduler,
   WORK,
 } from '@warren/kernel'
@@ -24,6 +25,7 @@ import {
   QueueMachine,
 } from '@warren/queue'
 import type { StoredTotals } from '@warren/resources'
+import type { MessageLog } from '@warren/storage'
 import { type Content, DEATH_REASONS, writeWithDeliveryCount } from '../../../dead-letters/dead-letter.ts'
 import type { LocalRequest } from '../../../queue-operations.ts'
 import { QueueTraces } from '../../../tracing/queue-traces.ts'
@@ -32,7 +34,6 @@ import type { Turn } from '../../../turn.ts'
 import type { AnnotationNotes } from '../../records/notes/annotation-notes.ts'
 import { NOTES, type Note } from '../../records/notes/note-kinds.ts'
 import { returnsNote, returnsText } from '../../records/notes/return-notes.ts'
-import { DroppedMessage } from './dropped-message.ts'
 import { applyRateLimit, orderOf, priorityIn, rulesOf } from './machine-settings.ts'
 import { MessageWaits, type WaitDependencies } from './message-waits.ts'
 import type { PumpedQueue } from './pumped-queue.ts'
@@ -384,4 +385,36 @@ function withDeliveryCount(content: Content, count: number, acceptsFront: boolea
   }
   writeWithDeliveryCount(buffer, contentStart, contentEnd, count, counted)
   return { buffer: counted.buffer, contentStart: 0, contentEnd: counted.length }
+}
+
+/** A message that its queue drops. It is located only if the history of refusals keeps it, which most of a flood is not. */
+export class DroppedMessage implements RefusedMessage {
+  #position = 0 as Position
+  readonly #messageLog: MessageLog
+
+  constructor(messageLog: MessageLog) {
+    this.#messageLog = messageLog
+  }
+
+  /** The queue must not have released the message yet. */
+  at(position: Position): this {
+    this.#position = position
+    return this
+  }
+
+  /** A paged-out message is not read back, because a backlog that expires would then be read as a whole. */
+  load(): boolean {
+    const messageLog = this.#messageLog
+    if (messageLog.damage.has(this.#position) || !messageLog.isInMemory(this.#position)) return false
+    messageLog.locate(this.#position)
+    return true
+  }
+
+  get source(): Buffer {
+    return this.#messageLog.located.buffer
+  }
+
+  get contentStart(): number {
+    return this.#messageLog.located.contentStart
+  }
 }

@@ -11,12 +11,12 @@
  * before it refuses a request because of a suspended consumer.
  */
 
-import { type NodeId, WORK } from '@warren/kernel'
+import { askPeer, jsonObject, jsonPayload, type MetadataAccess, type RequestType } from '@warren/cluster'
+import { type Clock, type NodeId, type Timers, WORK } from '@warren/kernel'
 import { hasEnded, type MemberRecord, mayMemberReturn, type QueueRecord, servesPersistentSession } from '@warren/model'
 import type { ConsumeOptions, ConsumerIdentity } from '../../../queue-operations.ts'
 import type { Turn } from '../../../turn.ts'
 import { DISCONNECTED_MS_MAX, type NodeWaitEnd, outageOfMember, Wait, type WaitEndings } from '../../../wait.ts'
-import { askIfSubscribed, type SubscriptionDependencies } from './subscription-request.ts'
 
 /** Enough for a client whose connection was closed to recover: the Java and .NET clients wait for 5 seconds. */
 const RETURN_MS = 10_000
@@ -40,7 +40,10 @@ interface Place {
 type SuspensionEnd = NodeWaitEnd | 'clientLeft' | 'superseded'
 type Suspension = Wait<Place, SuspensionEnd>
 
-interface SuspensionsOptions extends SubscriptionDependencies {
+interface SuspensionsOptions {
+  readonly metadata: Pick<MetadataAccess, 'current' | 'request'>
+  readonly clock: Clock
+  readonly timers: Timers
   readonly nodeId: NodeId
   readonly turn: Turn
   readonly isConnected: (node: NodeId) => boolean
@@ -232,4 +235,39 @@ export class SuspendedConsumers {
 
 function keyOf({ connectionId, channelName, consumerTag }: ConsumerIdentity): string {
   return `${connectionId}\n${channelName}\n${consumerTag}`
+}
+
+/** Just after a stall, the control lane to the node may still be connecting. */
+const RETRY_MS = 100
+
+/** SUSPENDED-4. Asks the node of a suspended consumer whether the consumer's client is still subscribed. */
+export const SUBSCRIPTION_REQUEST: RequestType<ConsumerIdentity, boolean> = {
+  name: 'consumers.subscribed',
+  question: jsonObject(({ connectionId, channelName, consumerTag }) =>
+    [connectionId, channelName, consumerTag].every((field) => typeof field === 'string'),
+  ),
+  answer: jsonPayload((answer) => typeof answer === 'boolean'),
+  timeoutMs: 1_000,
+}
+
+/** Without an answer by `untilMs`, the client counts as subscribed. */
+function askIfSubscribed(
+  { metadata, clock, timers }: SuspensionsOptions,
+  node: NodeId,
+  consumer: ConsumerIdentity,
+  untilMs: number,
+  done: (isSubscribed: boolean) => void,
+): void {
+  const ask = (): void => {
+    if (clock.nowMs() >= untilMs || metadata.current.member(node)?.running !== true) {
+      done(true)
+      return
+    }
+    askPeer(metadata, node, SUBSCRIPTION_REQUEST, consumer, (answer) => {
+      if (answer.ok) done(answer.value)
+      else if (answer.error.kind === 'refused') done(true)
+      else timers.after(RETRY_MS, ask)
+    })
+  }
+  ask()
 }

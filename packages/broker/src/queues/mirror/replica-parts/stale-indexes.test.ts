@@ -1,6 +1,6 @@
 import { IndexRuns } from '@warren/queue'
 import { expect, test } from 'vitest'
-import { StaleIndexes } from './stale-indexes.ts'
+import { StaleIndexes } from './replica-messages.ts'
 
 test('an index is stale until it has been passed (REPLICA-7)', () => {
   const stale = new StaleIndexes(IndexRuns.of([1, 2, 4]), () => {})

@@ -47,8 +47,7 @@ import type { PeerConnection } from '../peers/peer-connection.ts'
 import { type IntakeAnswer, ProducerIntake } from '../peers/server/producer-intake.ts'
 import { type SharedRecord, UnconfirmedPublishes } from '../peers/unconfirmed-publishes.ts'
 import { eachWaiting, keepWaiting, MAY_WAIT } from './kept-publishes.ts'
-import type { ForwardedPublish, ResendHost, VhostPart } from './resend-host.ts'
-import type { Target } from './resend-target.ts'
+import type { ForwardedPublish, ResendHost, Target, VhostPart } from './resend-host.ts'
 import type { WakeWindow } from './wake-windows.ts'
 
 const EXIT_CHECK_MS = 100

@@ -6,6 +6,7 @@ import type { TurnTime } from '../../../turn.ts'
 import type { LocalHandle } from '../../leader/local-handle.ts'
 import type { LocalPublisher } from '../../leader/local-publisher.ts'
 import type { PeerConnection } from '../peers/peer-connection.ts'
+import type { ProducerIntake } from '../peers/server/producer-intake.ts'
 import type { SlabPool } from '../peers/unconfirmed-publishes.ts'
 import type { WaitingPublishes } from '../waiting/waiting-publishes.ts'
 import type { WakeWindows } from './wake-windows.ts'
@@ -53,3 +54,12 @@ export interface ResendHost<Member> {
   activate(member: Member): void
   hasUnsent(member: Member): void
 }
+
+/**
+ * The current destination of a resend buffer: a session with the leader, or the queue itself if this node leads it. An empty buffer does
+ * not wake a dormant queue.
+ */
+export type Target =
+  | { readonly kind: 'peer'; readonly peer: PeerConnection; readonly session: number; readonly epoch: number }
+  | { readonly kind: 'local'; readonly intake: ProducerIntake; readonly epoch: number }
+  | { readonly kind: 'dormant'; readonly epoch: number }
