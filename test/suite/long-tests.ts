@@ -85,7 +85,7 @@ export const LONG: readonly string[] = [
   'packages/broker/src/queues/leader/pump/rate-limit.test.ts',
   'packages/broker/src/queues/leader/pump/sliced-work.test.ts',
   'packages/broker/src/queues/leader/queue-life-cycle.test.ts',
-  'packages/broker/src/queues/mirror/dormant-replica.test.ts',
+  'packages/broker/src/queues/mirror/replica/dormant-replica.test.ts',
   'packages/broker/src/queues/mirror/lagging-mirror.test.ts',
   'packages/broker/src/queues/mirror/message-references.test.ts',
   'packages/broker/src/queues/mirror/requeue-note-transfer.test.ts',

@@ -102,7 +102,7 @@ export {
   asPartial,
   restartIndexOf,
   withRestart,
-} from './queues/mirror/replica-parts/log-position.ts'
+} from './queues/mirror/replica/log-position.ts'
 export type { CatchUpWindow } from './queues/mirror/slow-peers/catch-up-window.ts'
 export type { PeerLatenessFacts, TimedLeader } from './queues/mirror/slow-peers/peer-lateness.ts'
 export { SlowPeers } from './queues/mirror/slow-peers/slow-peers.ts'

@@ -332,7 +332,7 @@ export const CLUSTER_FAULTS: readonly PlantedFault[] = [
   {
     name: 'cluster/unstored-mirror-acknowledges',
     rules: ['DRIVER-8'],
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: '!this.#host.isStored(this.uid)',
     faulty: 'false',
     test: 'packages/sim/src/disk/unstored-queue.test.ts',

@@ -5,7 +5,7 @@ export const DEDUPLICATION_FAULTS: readonly PlantedFault[] = [
   {
     name: 'deduplication/mirror-stores-an-id-before-its-message',
     rules: ['DEDUP-1', 'REPLICA-5'],
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: 'this.#withheldIds.withhold(leaderNotes, missing, this)',
     faulty: 'leaderNotes',
     test: 'packages/broker/src/queues/deduplication/failover.test.ts',

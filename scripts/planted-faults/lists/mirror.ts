@@ -94,14 +94,14 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/acknowledges-before-the-sync',
     rules: ['REPLICA-1'],
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-acknowledgements.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-acknowledgements.ts',
     original: 'this.#durable.add(this.#requiredSequence, this.#receivedIndex)',
     faulty: 'this.#durable.add(0, this.#receivedIndex)',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
   },
   {
     name: 'mirror/acknowledges-a-fill-before-the-sync',
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-acknowledgements.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-acknowledgements.ts',
     original: 'this.#fillSequence = this.#requiredSequence',
     faulty: 'this.#fillSequence = 0',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
@@ -124,7 +124,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/keeps-messages-that-the-leader-lacks',
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: 'this.#settleStale(stored.without(alive), commitNotes, notes)',
     faulty: 'this.#settleStale(stored.without(stored), commitNotes, notes)',
     test: 'packages/broker/src/queues/mirror/transcript.test.ts',
@@ -148,7 +148,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/requeue-note-is-deleted-before-its-message',
     rules: ['REQUEUES-3'],
-    file: 'packages/broker/src/queues/mirror/replica-parts/received-requeues.ts',
+    file: 'packages/broker/src/queues/mirror/replica/received-requeues.ts',
     original: 'this.#leaderKeys.delete(key)',
     faulty: 'this.#notes.set(key, text)',
     test: 'packages/broker/src/queues/mirror/requeue-note-transfer.test.ts',
@@ -214,14 +214,14 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/logs-a-replacement-before-the-removal',
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: 'this.#logSettled()\n    if (isGroup)',
     faulty: 'if (isGroup)',
-    test: 'packages/broker/src/queues/mirror/replica.test.ts',
+    test: 'packages/broker/src/queues/mirror/replica/replica.test.ts',
   },
   {
     name: 'mirror/keeps-publish-numbers-of-an-earlier-leader',
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-producers.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-producers.ts',
     original: 'if (isNewLeader) this.#notes.forgetProducers(() => true)',
     faulty: '',
     test: 'packages/broker/src/queues/remote/resend/recovered-leader.test.ts',
@@ -319,7 +319,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/slices-replica-ignores-settlement-of-unloaded',
     rules: ['REPLICA-6'],
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-messages.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-messages.ts',
     original: 'if (this.#incoming !== undefined) this.#loadOne(this.#incoming, index)',
     faulty: 'if (this.#incoming !== undefined && this.#stale !== undefined) this.#loadOne(this.#incoming, index)',
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
@@ -327,10 +327,10 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/slices-settled-copy-stands-in-for-a-resent-message',
     rules: ['REPLICA-7'],
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-messages.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-messages.ts',
     original: 'if (this.isStale(index)) this.#releaseStale(ALL)',
     faulty: '',
-    test: 'packages/broker/src/queues/mirror/replica.test.ts',
+    test: 'packages/broker/src/queues/mirror/replica/replica.test.ts',
   },
   {
     name: 'mirror/purge-exceeds-the-counted-messages',
@@ -377,7 +377,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mirror/slices-promotion-drops-incoming-messages',
-    file: 'packages/broker/src/queues/mirror/replica-parts/replica-messages.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica-messages.ts',
     original: 'mergeFeeds([loaded, this.#incoming])',
     faulty: 'loaded',
     test: 'packages/broker/src/queues/mirror/sliced-moves.test.ts',
@@ -440,7 +440,7 @@ export const MIRROR_FAULTS: readonly PlantedFault[] = [
   {
     name: 'mirror/converted-replica-recovers-settled-messages',
     rules: ['BACKLOG-1'],
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: ' || this.#host.messageLog.mayHaveAdded(this.uid, index)',
     faulty: '',
     test: 'packages/broker/src/queues/leader/changed-queue.test.ts',

@@ -74,10 +74,10 @@ export const MQTT_FAULTS: readonly PlantedFault[] = [
   },
   {
     name: 'mqtt/mirror-acknowledges-a-session-note-before-the-sync',
-    file: 'packages/broker/src/queues/mirror/replica.ts',
+    file: 'packages/broker/src/queues/mirror/replica/replica.ts',
     original: 'if (isAcknowledged && isSyncedNote(note)) this.#syncAll()',
     faulty: '',
-    test: 'packages/broker/src/queues/mirror/replica.test.ts',
+    test: 'packages/broker/src/queues/mirror/replica/replica.test.ts',
   },
   {
     name: 'mqtt/accepts-writes-of-an-earlier-owner',

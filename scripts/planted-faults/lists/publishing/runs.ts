@@ -39,7 +39,7 @@ export const RUN_FAULTS: readonly PlantedFault[] = [
   ...faultsIn(AREA, `${LOCAL}/local-queue.ts`, TEST, {
     'counts-as-one-message': ['message.runRecordBytes, runLength)', 'message.recordBytes, 1)'],
   }),
-  ...faultsIn(AREA, `${LOCAL}/confirms/local-parts.ts`, TEST, {
+  ...faultsIn(AREA, `${LOCAL}/local-parts.ts`, TEST, {
     'confirmed-before-the-mirrors': ['queue.lastIndex - runLength + 1', 'queue.lastIndex - 2 * (runLength - 1)'],
     'confirmed-before-the-sync': [
       'if (this.logSequence > 0) this.#pending.add(',

@@ -4,10 +4,10 @@ import { faultsIn, type PlantedFault } from '../../planted-fault.ts'
 const AREA = 'dormant-replicas'
 const QUEUES = 'packages/broker/src/queues'
 const DORMANT = `${QUEUES}/leader/dormant`
-const SCRIPTED = `${QUEUES}/mirror/dormant-replica.test.ts`
+const SCRIPTED = `${QUEUES}/mirror/replica/dormant-replica.test.ts`
 
 export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn(AREA, `${QUEUES}/mirror/replica.ts`, SCRIPTED, {
+  ...faultsIn(AREA, `${QUEUES}/mirror/replica/replica.ts`, SCRIPTED, {
     'a-replica-wakes-without-its-messages': [
       'if (dormant.size > 0) this.#messages.addInSlices(dormant.feed())',
       '',
@@ -24,7 +24,7 @@ export const DORMANT_REPLICA_FAULTS: readonly PlantedFault[] = [
       '',
     ],
   }),
-  ...faultsIn(AREA, `${QUEUES}/mirror/dormant-replica.ts`, SCRIPTED, {
+  ...faultsIn(AREA, `${QUEUES}/mirror/replica/dormant-replica.ts`, SCRIPTED, {
     'a-lagging-replica-trusts-its-watermark': ['record.syncSet.includes(node)', 'true', 'SLEEP-2', 'REPLICA-4'],
   }),
   ...faultsIn(AREA, `${QUEUES}/directory/roles/mirror-registry.ts`, SCRIPTED, {

@@ -34,7 +34,7 @@ export const INDEX_FAULTS: readonly PlantedFault[] = [
       'confirms-by-an-overflowed-last-index': ["isOfThatEpoch ? 'taken' : 'unknown'", "'taken'", 'FORWARD-5'],
     },
   ),
-  ...faultsIn('indexes', `${QUEUES}/mirror/replica.ts`, `${QUEUES}/mirror/replica.test.ts`, {
+  ...faultsIn('indexes', `${QUEUES}/mirror/replica/replica.ts`, `${QUEUES}/mirror/replica/replica.test.ts`, {
     'trusts-reused-indexes': ['this.#reused?.removeFrom(runs) ?? runs', 'runs', 'REUSE-1'],
     'keeps-the-message-of-a-reused-index': ['this.#reused?.has(index) === true', 'false', 'REUSE-1'],
     'forgets-reused-indexes-in-a-restart': [

@@ -6,7 +6,7 @@ const LIMITS = 'packages/resources/src/limits'
 const SIMULATION = 'test/sim/mirror.test.ts'
 
 export const LIMIT_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('limits', `${QUEUES}/mirror/replica.ts`, SIMULATION, {
+  ...faultsIn('limits', `${QUEUES}/mirror/replica/replica.ts`, SIMULATION, {
     'a-replica-does-not-count-its-messages': ['messageLog.countFor(this.uid, bytes)', '', 'TOTALS-1'],
   }),
   ...faultsIn('limits', `${QUEUES}/directory/queue-parts.ts`, SIMULATION, {

@@ -13,7 +13,7 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', 'packages/cluster/src/consensus/metadata-replica.ts', ENTRIES, {
     'slices-time-proposals-out': ['this.#book.postpone(delayMs)', '', 'SLICED-3'],
   }),
-  ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/dormant-replica.test.ts`, {
+  ...faultsIn('slices', `${QUEUES}/mirror/mirror-leader.ts`, `${QUEUES}/mirror/replica/dormant-replica.test.ts`, {
     'refuses-publishes-until-a-mirror-rejoins': [' + REJOIN_MS_MAX', '', 'MIRROR-8'],
   }),
   ...faultsIn(

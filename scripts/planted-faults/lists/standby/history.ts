@@ -71,7 +71,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
       'COMPARE-4',
     ],
   }),
-  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', CATCH_UP, {
+  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica/replica.ts', CATCH_UP, {
     'a-synchronisation-hides-a-log': [
       'if (missing.size > 0) noteSynchronisation',
       'if (false) noteSynchronisation',
@@ -84,7 +84,7 @@ export const HISTORY_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('majority', 'packages/cluster/src/membership/leader-duties.ts', CATCH_UP, {
     'restarted-members-go-down-in-turn': ['restarted.length > 0 ?', 'false ?', 'OUTAGE-1'],
   }),
-  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica.ts', MAJORITY, {
+  ...faultsIn('majority', 'packages/broker/src/queues/mirror/replica/replica.ts', MAJORITY, {
     'a-mark-lasts-for-the-epoch': ['index > this.notes.unprovenIndex', 'false', 'POSITION-7'],
   }),
   ...faultsIn('majority', 'packages/recovery/src/replicas/stream-verdict.ts', STREAM_MAJORITY, {

@@ -54,7 +54,7 @@ import type {
 import type { FormerMembers } from '../mirror/former-members.ts'
 import type { MirrorLeader } from '../mirror/mirror-leader.ts'
 import type { StandbyWriter } from '../mirror/mirrored-queue.ts'
-import type { Replica } from '../mirror/replica.ts'
+import type { Replica } from '../mirror/replica/replica.ts'
 import { mayGetUnfenced } from '../mirror/sync-set-changes.ts'
 import { AnnotationNotes } from '../records/notes/annotation-notes.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'

@@ -31,7 +31,7 @@ import { hasCompleteCopy, type Metadata } from '@warren/model'
 import { type Account, BodyCopies, type Lease } from '@warren/resources'
 import type { Turn } from '../../turn.ts'
 import { KIND_MIRROR_SLICE_END, type MirrorOpen } from '../records/wire/mirror-codec.ts'
-import type { Replica } from './replica.ts'
+import type { Replica } from './replica/replica.ts'
 
 /** The heap memory of a record besides its bytes. */
 const RECORD_BYTES = 320

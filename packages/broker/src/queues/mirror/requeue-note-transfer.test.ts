@@ -2,7 +2,7 @@ import { type NodeId, present } from '@warren/kernel'
 import { expect, test, vi } from 'vitest'
 import { consume, QueueCluster, TestSink, VHOST } from '../../../test-support/queue-cluster.ts'
 import { returnsNote } from '../records/notes/return-notes.ts'
-import { Replica } from './replica.ts'
+import { Replica } from './replica/replica.ts'
 
 const COUNT = 24
 const [a, b] = ['a', 'b'] as NodeId[]

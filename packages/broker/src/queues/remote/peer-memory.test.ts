@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
 import { consumeOf, queueDeclare } from '../../../../amqp/test-support/test-client.ts'
 import { OPEN_QUEUE_BYTES } from '../leader/local-queues.ts'
-import { OPEN_REPLICA_BYTES } from '../mirror/replica-table.ts'
+import { OPEN_REPLICA_BYTES } from '../mirror/replica/replica-table.ts'
 
 const IDLE_MS = 2_000
 

@@ -7,7 +7,7 @@
 import type { QueueUid } from '@warren/kernel'
 import type { LogVerification, MessageLog } from '@warren/storage'
 import type { Turn } from '../../turn.ts'
-import type { Replica } from '../mirror/replica.ts'
+import type { Replica } from '../mirror/replica/replica.ts'
 import type { StandbyCopy } from './standby-copy.ts'
 
 /** Waking a small replica takes about as long as checking this many messages. */

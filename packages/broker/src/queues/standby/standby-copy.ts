@@ -4,7 +4,7 @@
  */
 import type { NodeId, QueueUid } from '@warren/kernel'
 import type { IndexRuns } from '@warren/queue'
-import type { Replica } from '../mirror/replica.ts'
+import type { Replica } from '../mirror/replica/replica.ts'
 import { NOTES } from '../records/notes/note-kinds.ts'
 import { readReceived, receivedText } from '../records/notes/standby-notes.ts'
 

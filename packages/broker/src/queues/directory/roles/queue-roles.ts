@@ -19,7 +19,7 @@ import {
   type QueueChangeCause,
   type QueueRecord,
 } from '@warren/model'
-import type { Replica } from '../../mirror/replica.ts'
+import type { Replica } from '../../mirror/replica/replica.ts'
 import { RECALL_COST } from '../../records/notes/return-notes.ts'
 import type { RoleEntry } from './role-table.ts'
 import { type RoleCause, type RoleDependencies, RoleTransitions } from './role-transitions.ts'

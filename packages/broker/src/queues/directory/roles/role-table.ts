@@ -10,8 +10,8 @@ import { assert, type QueueUid } from '@warren/kernel'
 import type { QueueChangeCause, QueueRecord } from '@warren/model'
 import type { DormantQueue } from '../../leader/dormant-queue.ts'
 import type { LocalHandle, OpenQueue } from '../../leader/local-handle.ts'
-import type { DormantReplica } from '../../mirror/dormant-replica.ts'
-import type { Replica } from '../../mirror/replica.ts'
+import type { DormantReplica } from '../../mirror/replica/dormant-replica.ts'
+import type { Replica } from '../../mirror/replica/replica.ts'
 import type { RemoteUse } from '../../remote/remote-queue.ts'
 
 /** The log has recovered messages of the queue, which `UnclaimedMessages` has. */

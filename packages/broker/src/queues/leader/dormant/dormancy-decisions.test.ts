@@ -6,7 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../../test-support/dormant-fakes.ts'
 import { A, B, recordWith } from '../../../../test-support/queue-fakes.ts'
 import { RoleTable } from '../../directory/roles/role-table.ts'
-import { DormantReplica } from '../../mirror/dormant-replica.ts'
+import { DormantReplica } from '../../mirror/replica/dormant-replica.ts'
 import { idBytesOf } from '../../records/notes/queue-notes.ts'
 import { DormantQueues } from './dormant-queues.ts'
 

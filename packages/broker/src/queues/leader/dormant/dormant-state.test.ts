@@ -3,7 +3,7 @@ import { MESSAGE_LOGGED, MESSAGE_REDELIVERED, messageMeta, ProducerTable } from 
 import { describe, expect, test } from 'vitest'
 import { dormantServices } from '../../../../test-support/dormant-fakes.ts'
 import { B, recordWith, settingsOf } from '../../../../test-support/queue-fakes.ts'
-import { DormantReplica } from '../../mirror/dormant-replica.ts'
+import { DormantReplica } from '../../mirror/replica/dormant-replica.ts'
 import { NOTES } from '../../records/notes/note-kinds.ts'
 import { idBytesOf } from '../../records/notes/queue-notes.ts'
 import { DORMANT_MESSAGES_MAX, DormantQueue } from '../dormant-queue.ts'

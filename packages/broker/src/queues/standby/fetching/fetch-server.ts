@@ -10,7 +10,7 @@ import { IndexRuns } from '@warren/queue'
 import type { MessageLog } from '@warren/storage'
 import type { Turn, TurnMember } from '../../../turn.ts'
 import type { MirrorLane } from '../../mirror/mirrored-queue.ts'
-import type { Replica } from '../../mirror/replica.ts'
+import type { Replica } from '../../mirror/replica/replica.ts'
 import { requeueNotesPerSlice } from '../../records/notes/return-notes.ts'
 import {
   MIRROR_FILL,

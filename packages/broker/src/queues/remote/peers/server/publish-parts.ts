@@ -3,7 +3,7 @@
  */
 import { NumberMap } from '@warren/kernel'
 import type { ConfirmParts } from '../../../../confirm-parts.ts'
-import type { LocalParts } from '../../../leader/confirms/local-parts.ts'
+import type { LocalParts } from '../../../leader/local-parts.ts'
 
 export class PublishParts {
   /** The outstanding parts by sequence, negative once a part has failed. A publish with one part has no entry. */

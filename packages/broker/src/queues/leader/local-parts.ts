@@ -1,7 +1,7 @@
 /** What a publish to the queues of this node waits for: the log, unstored definitions, and the mirrors of each queue. */
 import type { LogIndex } from '@warren/kernel'
-import { type ConfirmParts, RepeatedPublish, RunParts } from '../../../confirm-parts.ts'
-import { type LogWaits, NO_QUEUE } from '../takeover/log-waits.ts'
+import { type ConfirmParts, RepeatedPublish, RunParts } from '../../confirm-parts.ts'
+import { type LogWaits, NO_QUEUE } from './takeover/log-waits.ts'
 
 interface AwaitedQueue {
   readonly lastIndex: LogIndex

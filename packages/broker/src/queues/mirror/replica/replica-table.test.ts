@@ -4,8 +4,8 @@ import { ManualTime } from '@warren/fakes'
 import { headArrival, SILENT_LOG, WORK } from '@warren/kernel'
 import { IndexRuns } from '@warren/queue'
 import { beforeEach, describe, expect, test, vi } from 'vitest'
-import { mirrorNode } from '../../../test-support/mirror-node.ts'
-import { A, B, C, recordWith } from '../../../test-support/queue-fakes.ts'
+import { mirrorNode } from '../../../../test-support/mirror-node.ts'
+import { A, B, C, recordWith } from '../../../../test-support/queue-fakes.ts'
 import {
   headAndContent,
   longstr,
@@ -17,10 +17,10 @@ import {
   u8,
   u32,
   u64,
-} from '../../../test-support/wire-records.ts'
-import { Turn } from '../../turn.ts'
-import { NOTES } from '../records/notes/note-kinds.ts'
-import * as wire from '../records/wire/mirror-codec.ts'
+} from '../../../../test-support/wire-records.ts'
+import { Turn } from '../../../turn.ts'
+import { NOTES } from '../../records/notes/note-kinds.ts'
+import * as wire from '../../records/wire/mirror-codec.ts'
 import { Replica } from './replica.ts'
 import { OPEN_REPLICA_BYTES } from './replica-table.ts'
 

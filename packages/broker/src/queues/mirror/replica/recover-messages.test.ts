@@ -1,7 +1,7 @@
 import { NO_TTL } from '@warren/kernel'
 import { IndexRuns, MESSAGE_LOGGED, MESSAGE_TIMED, messageMeta } from '@warren/queue'
 import { expect, test } from 'vitest'
-import { headAndContent, messageOf } from '../../../test-support/wire-records.ts'
+import { headAndContent, messageOf } from '../../../../test-support/wire-records.ts'
 import { metaOf, recoveredFeed } from './recover-messages.ts'
 
 function feedOf(bodies) {

@@ -3,9 +3,9 @@ import { plainToTable } from '@warren/codec'
 import { MemoryDisk } from '@warren/fakes'
 import type { NodeId } from '@warren/kernel'
 import { describe, expect, test, vi } from 'vitest'
-import { BrokerCluster } from '../../../../amqp/test-support/broker-cluster.ts'
-import { queueDeclare } from '../../../../amqp/test-support/test-client.ts'
-import { consume, get, QueueCluster, TestSink, TestTracker, VHOST } from '../../../test-support/queue-cluster.ts'
+import { BrokerCluster } from '../../../../../amqp/test-support/broker-cluster.ts'
+import { queueDeclare } from '../../../../../amqp/test-support/test-client.ts'
+import { consume, get, QueueCluster, TestSink, TestTracker, VHOST } from '../../../../test-support/queue-cluster.ts'
 
 const IDLE_MS = 2_000
 const QUORUM = { 'x-queue-type': 'quorum' }

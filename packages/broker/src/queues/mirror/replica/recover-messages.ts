@@ -20,7 +20,7 @@ import {
   slotOf,
 } from '@warren/queue'
 import type { MessageLog, RecoveredQueue } from '@warren/storage'
-import type { Turn } from '../../turn.ts'
+import type { Turn } from '../../../turn.ts'
 
 const BATCH_MESSAGES = 4096
 
