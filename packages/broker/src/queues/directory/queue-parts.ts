@@ -3,8 +3,8 @@
  * their periodic work until the application stops.
  *
  * The parts form layers in the order of their construction. Each receives the node's `Settings` and the earlier parts
- * that it uses. It reaches later parts only through `#lookups`, except that the three parts which hold a publish
- * (`WaitingPublishes`, `MessageDispatcher` and `ResendBuffers`) pass it to each other.
+ * that it uses. It reaches later parts only through `#lookups`, with two exceptions: `WaitingPublishes` returns its
+ * publishes to the dispatcher and the resend buffers, and `StoredTotals` reads the sizes of the streams.
  */
 
 import type { DataLanes, MetadataAccess } from '@warren/cluster'
@@ -42,7 +42,6 @@ import type { CommitService, ServedQueues } from '../remote/peers/server/peer-se
 import type { LedQueues } from '../remote/peers/server/produced-queues.ts'
 import { RemoteQueues } from '../remote/remote-queue.ts'
 import { keepUnreplicated } from '../remote/resend/keep-unreplicated.ts'
-import type { ResendBuffer } from '../remote/resend/resend-buffer.ts'
 import { ResendBuffers } from '../remote/resend/resend-buffers.ts'
 import type { WaitingFolder } from '../remote/waiting/waiting-folder.ts'
 import { WaitingPublishes } from '../remote/waiting/waiting-publishes.ts'
@@ -124,7 +123,7 @@ export class QueueParts {
     this.stored = this.#createTotals()
     const { leadership, publisher, waiting, stored } = this
     this.resendBuffers = new ResendBuffers({ ...settings, publisher, waiting, localHandle, openLane })
-    const resendBufferOf = (record: QueueRecord): ResendBuffer => this.resendBuffers.of(record)
+    const resendBufferOf = (record: QueueRecord) => this.resendBuffers.of(record)
     this.dispatcher = new MessageDispatcher(publisher, waiting, refusals, new TransitMemory(account), resendBufferOf)
     this.publishing = publishingThrough(this.dispatcher, { ...settings, handleOf, isStopped: () => this.#isStopped })
     this.lengthLimits = new StorageQuotas({ ...options, limits, stored })

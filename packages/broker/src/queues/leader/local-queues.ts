@@ -291,7 +291,7 @@ export class LocalQueues implements LocalQueueDependencies, HandleDependencies, 
 
   /** This node stops leading the queue, which the caller closes. */
   release(queue: OpenQueue): void {
-    if (!this.#queues.has(queue.uid)) return
+    if (this.#queues.get(queue.uid) !== queue) return
     this.remove(queue)
     this.times.forget(queue.uid)
     this.counts.forget(queue.uid)

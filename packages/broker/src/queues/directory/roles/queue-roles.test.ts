@@ -61,7 +61,8 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
       uid,
       size: 512,
       notes: { returnsCount: 0 },
-      follow() {},
+      /** Only the transition `followLeader` passes the node. */
+      follow: ({ syncSet }: QueueRecord, node?: NodeId) => node === A && calls.push(`follow ${uid} ${syncSet}`),
       markPossiblyOutOfSync: () => calls.push(`out of sync ${uid}`),
       discard: () => calls.push(`drop replica ${uid}`),
     }
@@ -105,7 +106,6 @@ function open(holdings: Holdings = {}, ...records: QueueRecord[]) {
         findOpen: (uid: number) => replicas.get(uid),
         awake: (uid: number) => replicas.get(uid),
         create: ({ uid }: QueueRecord) => createReplica(uid),
-        follow: ({ uid, syncSet }: QueueRecord) => calls.push(`follow ${uid} ${syncSet}`),
         uids: () => replicas.keys(),
         remove(uid: number) {
           table.remove(uid, replicas.get(uid))

@@ -198,11 +198,8 @@ export class QueueRoles {
     const { aloneCount, queueCount } = metadata.current
     if (aloneCount > 0 && queueCount > turn.sliceQueues) {
       const concerns = (record: QueueRecord): boolean => record.leader === node && livesAlone(record)
-      this.#sweeps.start(
-        node,
-        { concerns, update: (record) => this.#update(record, 'nodeChange') },
-        this.#inActiveUse(),
-      )
+      const update = (record: QueueRecord): void => this.#update(record, 'nodeChange')
+      this.#sweeps.start(node, { concerns, update }, this.#inActiveUse())
       return
     }
 

@@ -272,7 +272,7 @@ export class RoleTransitions {
   #promoteReplica(record: QueueRecord): LocalHandle {
     const { table, local, dormant } = this.#parts
     const replica = present(table.replica(record.uid), 'only a replica is promoted')
-    const promoted = replica.isDormant ? dormant.promote(record, replica) : undefined // VISIT-6
+    const promoted = replica.isDormant ? dormant.promote(record, replica) : undefined // VISIT-6: it may stay dormant.
     if (promoted !== undefined) {
       this.#removeReplica(record.uid)
       return dormant.beginWith(promoted)
@@ -373,10 +373,9 @@ export class RoleTransitions {
 
   /** The replica stays. It first finishes a session that a new leader would cut short (DEFERRED-5). */
   #followLeader(record: QueueRecord): void {
-    const { table, mirrors } = this.#parts
-    assert(table.replica(record.uid) !== undefined, 'only a replica follows a leader')
+    const { nodeId, table, mirrors } = this.#parts
     if (record.epoch !== mirrors.replicas.findOpen(record.uid)?.epoch) mirrors.deferred.finish(record.uid)
-    mirrors.replicas.follow(record)
+    present(table.replica(record.uid), 'only a replica follows a leader').follow(record, nodeId)
   }
 
   /** This node no longer mirrors the queue, which its leader may not know yet. A replica that may be the last copy stays. */

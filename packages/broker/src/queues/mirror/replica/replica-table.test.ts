@@ -183,8 +183,8 @@ describe.each(['open', 'dormant', 'woken'])('a replica that is %s (SLEEP-2)', (s
     [1, 2],
     [3, 3],
   ])('follows a record of epoch %i into epoch %i', (epoch, expected) => {
-    const { table } = inState()
-    table.follow(recordWith({ epoch, ...QUORUM }, QUEUE))
+    const { replica, table } = inState()
+    replica.follow(recordWith({ epoch, ...QUORUM }, QUEUE), B)
 
     expect(table.awake(UID)).toMatchObject({ epoch: expected, isAlwaysDurable: true })
   })

@@ -66,11 +66,6 @@ export class ReplicaTable {
     for (const { uid } of this.#table.dormantReplicas()) yield uid
   }
 
-  /** The metadata of a queue that this node mirrors has changed. A dormant replica only takes the record. */
-  follow(record: QueueRecord): void {
-    this.#table.replica(record.uid)?.follow(record, this.#host.nodeId)
-  }
-
   /** Adds an empty, open replica. `isBlank` is as in `Replica`. */
   create(record: QueueRecord, isBlank = false): Replica {
     const replica = new Replica(record, this.#host, isBlank)
