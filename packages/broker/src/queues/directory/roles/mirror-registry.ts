@@ -127,12 +127,7 @@ export class MirrorRegistry implements ReplicaHost, MirrorRecords {
     this.turn = options.turn
     this.nodeId = options.nodeId
     this.replicas = new ReplicaTable(this, account, table)
-    this.deferred = new DeferredSessions({
-      account,
-      clock,
-      turn,
-      applyRecord: (...record) => this.#apply(...record),
-    })
+    this.deferred = new DeferredSessions({ account, clock, turn, applyRecord: this.#apply.bind(this) })
     this.references = new MessageReferences(options.ownPublishes, options.turn.scheduler)
     this.slowPeers = new SlowPeers(options)
     this.#leaderHost = {

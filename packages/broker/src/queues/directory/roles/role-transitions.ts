@@ -186,11 +186,8 @@ export class RoleTransitions {
     const { role, isDormant } = table.get(record.uid) ?? ({ role: 'none', isDormant: false } as const)
     const epoch = table.leader(record.uid)?.record.epoch ?? 0
     const canStayDormant = dormant.canStayDormant(record)
-    return planRole(
-      { nodeId, role, isDormant, mayLead: leadership.covers(record), epoch, canStayDormant },
-      record,
-      cause,
-    )
+    const mayLead = leadership.covers(record)
+    return planRole({ nodeId, role, isDormant, mayLead, epoch, canStayDormant }, record, cause)
   }
 
   #carryOut(transition: Transition, record: QueueRecord, cause: RoleCause): 'done' | 'planAgain' | 'updateClients' {
