@@ -27,6 +27,9 @@ export const SLICE_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('slices', `${QUEUES}/directory/roles/queue-roles.ts`, SWEEPS, {
     'serves-a-queue-before-its-update': ['this.#sweeps.catchUp(uid)', '', 'SWEEP-2'],
   }),
+  ...faultsIn('slices', `${QUEUES}/directory/roles/role-transitions.ts`, SWEEPS, {
+    'leads-during-its-step-down': [' && !this.#handingOver.has(record.uid)', '', 'ROLE-1'],
+  }),
   ...faultsIn('slices', `${QUEUES}/mirror/overload/leader-rounds.ts`, SWEEPS, {
     'own-stall-removes-a-mirror': ['nowMs - stalledMs', 'nowMs'],
   }),

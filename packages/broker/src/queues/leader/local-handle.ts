@@ -291,9 +291,7 @@ export class LocalHandle implements QueueOperations, HandleOf<LocalQueue> {
   }
 }
 
-export function handleOf({ handle }: OpenQueue): LocalHandle {
-  return handle
-}
+export const handleOf = ({ handle }: OpenQueue): LocalHandle => handle
 
 /** Returns the work that a queue adds to a publish of this message by being dormant. */
 export function publishUnitsOf(message: MessageRef): (queue: LocalHandle) => number {

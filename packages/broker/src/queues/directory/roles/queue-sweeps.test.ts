@@ -34,14 +34,19 @@ async function afterSnapshot() {
   metadata.isLagging = true
   await cluster.commit({ kind: 'nodeUnreachable', node: 'a', incarnation })
   await cluster.commit({ kind: 'deleteQueue', vhost: VHOST, name: 'q0' })
+  await skipToSnapshot(cluster)
+  return { cluster, uids, directory }
+}
 
+/** Node `a`, which lags, applies the missing commands without their events. */
+async function skipToSnapshot(cluster) {
+  const { metadata } = cluster.node('a')
   const onEvents = vi.spyOn(QueueRoles.prototype, 'onEvents').mockImplementation(() => {})
   metadata.isLagging = false
   await cluster.shared.step()
   const [roles] = onEvents.mock.contexts
   onEvents.mockRestore()
   roles.reconcile()
-  return { cluster, uids, directory }
 }
 
 /** The number of dormant queues that `a` leads, now and after each of the next three turns. */
@@ -88,6 +93,32 @@ test('SWEEP-2: a peer never gets a former leader that a timer has woken during t
     .find(({ uid }) => uid === uids.at(-1))
     .awake()
   expect(directory.queueForPeer(uids.at(-1))).toBeUndefined()
+})
+
+test('ROLE-1: a queue keeps its messages if its leadership returns before the sweep has reached it', async () => {
+  const { cluster, uids } = await dormantQueues({})
+  const definition = '{"ha-mode":"exactly","ha-params":2,"ha-sync-mode":"automatic","ha-promote-on-failure":"always"}'
+  const policy = { vhost: VHOST, name: 'ha', pattern: '', applyTo: 'queues', priority: 0, definition }
+  await cluster.commit({ kind: 'setPolicy', ...policy })
+  await cluster.pass(4 * IDLE_MS)
+
+  const { metadata, turn, directory } = cluster.node('a')
+  const uid = uids.at(-1)
+  const [mirror] = cluster.record('a', uid).mirrors
+  const handle = cluster.handle('a', uid)
+  turn.sliceQueues = SLICE_QUEUES
+  metadata.isLagging = true
+  cluster.network.port(mirror).hold('a') // The new leader's session would make the queue step down at once.
+  await cluster.commit({ kind: 'transferLeader', uid, to: mirror })
+  await skipToSnapshot(cluster)
+
+  expect(handle.awake().epoch, 'a timer wakes the former leader').toBe(1)
+  cluster.shared.commit({ kind: 'nodeUnreachable', node: mirror, incarnation: cluster.node(mirror).incarnation })
+  await cluster.shared.step()
+  await cluster.pass(IDLE_MS)
+  expect(cluster.record('a', uid)).toMatchObject({ leader: 'a', epoch: 3 })
+  expect(directory.replica(uid)).toBeUndefined()
+  expect(await cluster.texts(cluster.handle('a', uid), 2)).toEqual(['one*', ''])
 })
 
 test('a remote consumer survives an absence that is shorter than the sweep', async () => {

@@ -74,7 +74,7 @@ export interface RoleFacts {
   readonly nodeId: NodeId
   readonly role: RoleEntry['role'] | 'none'
   readonly isDormant: boolean
-  /** As `OwnLeadership.covers`, for the new record. */
+  /** As `OwnLeadership.covers`, for the new record. False while the former leader hands over. */
   readonly mayLead: boolean
   /** Only for a leader: its epoch, and as `DormantQueues.canStayDormant`. */
   readonly epoch: number
@@ -112,9 +112,7 @@ function planForLeader(entry: RoleFacts, record: QueueRecord, cause: RoleCause):
   return isDormant ? 'wake' : 'resign'
 }
 
-function isSnapshot(cause: RoleCause): boolean {
-  return cause === 'snapshot' || cause === 'otherLineage'
-}
+const isSnapshot = (cause: RoleCause): boolean => cause === 'snapshot' || cause === 'otherLineage'
 
 export interface RoleDependencies {
   readonly nodeId: NodeId
@@ -141,6 +139,8 @@ export class RoleTransitions {
   readonly #promotionWoke: () => void
   /** The replicas that the metadata no longer lists, and when each will be dropped. */
   readonly #leaving = new Map<QueueUid, number>()
+  /** ROLE-1. Newer metadata may name this node as their leader again, but their messages are in no entry yet. */
+  readonly #handingOver = new Set<QueueUid>()
   readonly #backlogs: TransientBacklogs
   readonly #gainedLog: SummaryLog
   readonly #lostLog: SummaryLog
@@ -186,7 +186,7 @@ export class RoleTransitions {
     const { role, isDormant } = table.get(record.uid) ?? ({ role: 'none', isDormant: false } as const)
     const epoch = table.leader(record.uid)?.record.epoch ?? 0
     const canStayDormant = dormant.canStayDormant(record)
-    const mayLead = leadership.covers(record)
+    const mayLead = leadership.covers(record) && !this.#handingOver.has(record.uid)
     return planRole({ nodeId, role, isDormant, mayLead, epoch, canStayDormant }, record, cause)
   }
 
@@ -298,9 +298,11 @@ export class RoleTransitions {
     const { messageLog, resendBuffers, local } = this.#parts
     const queue = this.#openLeader(record)
     this.#lostLog.add({ vhost: record.vhost, queue: record.name, to: record.leader })
+    this.#handingOver.add(queue.uid) // The resend buffer and the confirms below look the queue up again.
     local.release(queue)
     if (cause !== 'otherLineage') handOn(queue, record, resendBuffers, messageLog, local.time.wallMs)
     local.publisher.queueMoved(queue.record, record)
+    this.#handingOver.delete(queue.uid)
     return queue
   }
 
