@@ -1,20 +1,19 @@
 // `.ci/run [NAME...]`: plans the run, prepares the machine, runs the steps and prints the summary.
 import { execFileSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { RETRY_VARIABLE, UNRELIABLE_PREFIX } from '@warren/testkit/retries'
 import { exitOnSignals, stop, wholeNumber } from '../command-line.ts'
+import { CHANGE_HOURS, type ChangedFile, changedFiles } from './changed-files.ts'
 import { executeStep } from './execute-step.ts'
 import { hasLoopDevice, missingRequirements, prepareMachine } from './machine.ts'
-import { type ChangedFile, type Plan, planForNames, planMergeChecks } from './plan.ts'
+import { type Plan, planForNames, planMergeChecks } from './plan.ts'
 import { type Outcome, runPlan } from './run-plan.ts'
 import type { Step } from './step.ts'
 import { SEARCH_SEEDS, stepsFor } from './steps.ts'
 
 const LOGS = '.warren/ci'
-/** A clone of main does not show which commits were pushed together, so those of this period count as one change. */
-const CHANGE_HOURS = 4
 /** CI services truncate long output, so this many lines of each failed step are repeated before the summary. */
 const FAILURE_LINES = 60
 /** New seeds begin above the fixed ones, and end below the simulator's blocks of seeds with fixed conditions. */
@@ -53,7 +52,8 @@ if (names.includes('--help')) console.log(USAGE)
 else {
   // The changed files and the released versions come from the history.
   if (git('rev-parse', '--is-shallow-repository') === 'true') git('fetch', '--quiet', '--unshallow')
-  const plan = names.length === 0 ? planMergeChecks(possibleSteps(), changedFiles()) : planForNames(steps, names)
+  const changed = (): ChangedFile[] => changedFiles(process.cwd(), process.env['WARREN_CI_BASE'] || undefined)
+  const plan = names.length === 0 ? planMergeChecks(possibleSteps(), changed()) : planForNames(steps, names)
   await run(plan ?? stop(USAGE))
 }
 
@@ -125,21 +125,6 @@ function logFileOf(stepName: string): string {
 /** Omits the simulator's averages, which are thousands of lines. */
 function outputOf(stepName: string): string {
   return readFileSync(logFileOf(stepName), 'utf8').replace(/^.* a run\n/gm, '')
-}
-
-function changedFiles(): ChangedFile[] {
-  const base = process.env['WARREN_CI_BASE'] || defaultBase()
-  const files = base === '' ? git('ls-files') : git('diff', '--name-only', '--no-renames', base, '--')
-  return files.split('\n').map((path) => ({ path, isDeleted: !existsSync(path) }))
-}
-
-/** Returns an empty text if the whole history counts as the change. */
-function defaultBase(): string {
-  const hasUpstream = git('for-each-ref', 'refs/remotes/origin/main') !== ''
-  const mergeBase = git('merge-base', 'HEAD', hasUpstream ? 'origin/main' : 'HEAD')
-  if (mergeBase !== git('rev-parse', 'HEAD')) return mergeBase
-  const sinceSeconds = Number(git('log', '-1', '--format=%ct')) - CHANGE_HOURS * 3600
-  return git('rev-list', '-1', `--min-age=${sinceSeconds}`, 'HEAD')
 }
 
 function elapsedSeconds(): number {

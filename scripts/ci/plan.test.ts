@@ -33,12 +33,6 @@ test('a step is a merge check only when one of its files changes', () => {
   expect(names).not.toContain('docker')
 })
 
-test("a package's new version does not require the steps of its code", () => {
-  const names = namesOf(planMergeChecks(steps, changed('package.json', 'packages/console/package.json')))
-  expect(names).toContain('installed')
-  expect(names).not.toContain('browser')
-})
-
 test('a changed test of real processes is a merge check, unless it is deleted or another step runs it', () => {
   const others = [
     ...changed('test/cluster/stored-data.test.ts', 'test/cluster/fixture-checks.ts', 'test/sim/raft.test.ts'),

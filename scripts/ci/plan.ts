@@ -1,4 +1,5 @@
 // Decides which steps a run has, and in which order.
+import type { ChangedFile } from './changed-files.ts'
 import type { Step } from './step.ts'
 import { changedTestsStep } from './steps.ts'
 
@@ -8,26 +9,19 @@ export interface Plan {
   readonly allowsRetries: boolean
 }
 
-export interface ChangedFile {
-  readonly path: string
-  readonly isDeleted: boolean
-}
-
-/** A new version changes all of these files. Any change of dependencies also shows in the lock file. */
-const WORKSPACE_MANIFEST = /^packages\/[^/]+\/package\.json$/
 /** The test files of real processes, as in test/vitest.config.ts. Those of the browser have a step of their own. */
 const PROCESS_TEST = /^(?:test\/(?:cluster|conformance)\/.+|packages\/rpc\/src\/.+-process)\.test\.ts$/
 
 /** The steps depend only on the changed files. */
 export function planMergeChecks(steps: readonly Step[], changedFiles: readonly ChangedFile[]): Plan {
-  const inputs = changedFiles.filter(({ path }) => !WORKSPACE_MANIFEST.test(path))
   const required = steps.filter(
-    ({ when = [] }) => when === 'always' || when.some((prefix) => inputs.some(({ path }) => path.startsWith(prefix))),
+    ({ when = [] }) =>
+      when === 'always' || when.some((prefix) => changedFiles.some(({ path }) => path.startsWith(prefix))),
   )
 
   const isNamedByStep = (path: string): boolean =>
     required.some(({ command, env }) => env === undefined && command.includes(path))
-  const changedTests = inputs
+  const changedTests = changedFiles
     .filter(({ path, isDeleted }) => PROCESS_TEST.test(path) && !isDeleted && !isNamedByStep(path))
     .map(({ path }) => path)
   if (changedTests.length > 0) required.push(changedTestsStep(changedTests))
