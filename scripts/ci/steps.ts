@@ -184,12 +184,6 @@ function processSteps(): JobStep[] {
     ...shards,
     onGroup,
     ...onThreads,
-    slowTests('formation', 'test/cluster/formation.test.ts', {
-      ...WITH_NODES,
-      seconds: 90,
-      cores: 1,
-      when: FORMATION_FILES,
-    }),
     // The test sets the number of I/O threads itself.
     slowTests('exhaustion', 'test/cluster/exhaustion.test.ts', { ...WITH_NODES, seconds: 120, when: EXHAUSTION_FILES }),
     slowTests('manual', '--project manual', {
@@ -236,7 +230,7 @@ function packageSteps(): JobStep[] {
 
 function deploymentSteps(): JobStep[] {
   return [
-    soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: IMAGE_FILES }),
+    soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     onMachines('packages', { name: 'service', seconds: 650, when: SERVICE_FILES }),
     onMachines('moves', { seconds: 240, when: UPGRADE_FILES }),
     onMachines('operation', { seconds: 360 }),
