@@ -82,10 +82,10 @@ async function run(plan: Plan): Promise<void> {
     console.log(`== ${name}: ${isOk ? 'ok' : 'FAILED'} at ${elapsedSeconds()} s`)
     return isOk
   }
-  summarize(await runPlan(plan, { execute, elapsedSeconds }), preparationSeconds)
+  summarize(await runPlan(plan, { execute, elapsedSeconds }), plan.deferred, preparationSeconds)
 }
 
-function summarize(outcomes: readonly Outcome[], preparationSeconds: number): void {
+function summarize(outcomes: readonly Outcome[], deferred: readonly Step[], preparationSeconds: number): void {
   const printRow = (name: string, result: string, seconds: number): void =>
     console.log(`${name.padEnd(20)}${result.padEnd(11)}${String(seconds).padStart(5)} s`)
   const failed = outcomes.filter(({ result }) => result === 'FAILED').map(({ step }) => step)
@@ -102,7 +102,11 @@ function summarize(outcomes: readonly Outcome[], preparationSeconds: number): vo
 
   for (const line of outcomes.flatMap(unreliableLines)) console.log(line)
   for (const step of failed) console.log(`To repeat ${step.name}: ${repeatCommand(step)}`)
-  console.log(`${outcomes.length - failed.length} passed, ${failed.length} failed`)
+  if (deferred.length > 0)
+    console.log(
+      `The change also requires steps that did not fit: .ci/run ${deferred.map(({ name }) => name).join(' ')}`,
+    )
+  console.log(`${outcomes.length - failed.length} passed, ${failed.length} failed, ${deferred.length} skipped`)
   if (failed.length > 0) process.exitCode = 1
 }
 

@@ -1,11 +1,12 @@
 import { globSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { expect, test } from 'vitest'
-import { planForNames, planMergeChecks } from './plan.ts'
+import { PLANNED_SECONDS_MAX, planForNames, planMergeChecks, plannedSeconds } from './plan.ts'
 import { stepsFor } from './steps.ts'
 
 const root = resolve(import.meta.dirname, '../..')
 const steps = stepsFor(1_234_567)
+const prefixes = steps.flatMap(({ when = [] }) => (when === 'always' ? [] : when))
 const namesOf = (plan) => plan.steps.map(({ name }) => name)
 const changed = (...paths) => paths.map((path) => ({ path, isDeleted: false }))
 const changedTestsOf = (plan) => plan.steps.find(({ name }) => name === 'changed-tests')?.command.slice(4)
@@ -17,14 +18,24 @@ test('every commit requires the unit tests, the fixed seeds, the stored data and
 })
 
 test('the merge checks do not depend on the seed of the search, whichever files have changed', () => {
-  const everything = changed(...steps.flatMap(({ when = [] }) => (when === 'always' ? [] : when)))
+  const everything = changed(...prefixes)
   expect(stepsFor(7_654_321)).not.toEqual(steps)
   expect(planMergeChecks(stepsFor(7_654_321), everything)).toEqual(planMergeChecks(steps, everything))
 })
 
 test('the steps that every commit requires are planned to take at most 30 minutes', () => {
-  const coreSeconds = planMergeChecks(steps, []).steps.reduce((sum, { seconds, cores }) => sum + seconds * cores, 0)
-  expect(coreSeconds / 2).toBeLessThanOrEqual(30 * 60)
+  expect(plannedSeconds(planMergeChecks(steps, []).steps)).toBeLessThanOrEqual(30 * 60)
+})
+
+test('a change of one part defers no step', () => {
+  for (const prefix of prefixes) expect(planMergeChecks(steps, changed(prefix)).deferred, prefix).toEqual([])
+})
+
+test('a change of every part defers the longest steps, but no changed test and no step of every commit', () => {
+  const plan = planMergeChecks(steps, changed(...prefixes, 'test/cluster/alarms.test.ts'))
+  expect(plannedSeconds(plan.steps)).toBeLessThanOrEqual(PLANNED_SECONDS_MAX)
+  expect(namesOf(plan)).toEqual(expect.arrayContaining([...namesOf(planMergeChecks(steps, [])), 'changed-tests']))
+  expect(plan.deferred.map(({ name }) => name)).toContain('docker')
 })
 
 test('a step is a merge check only when one of its files changes', () => {
@@ -61,7 +72,6 @@ test('every step has a name of its own', () => {
 })
 
 test('the paths that require a step exist', () => {
-  const prefixes = steps.flatMap(({ when = [] }) => (when === 'always' ? [] : when))
   expect(prefixes.filter((prefix) => globSync(`${prefix}*`, { cwd: root }).length === 0)).toEqual([])
 })
 

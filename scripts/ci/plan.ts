@@ -5,6 +5,8 @@ import { changedTestsStep } from './steps.ts'
 
 export interface Plan {
   readonly steps: readonly Step[]
+  /** The steps that the changed files require, but that exceed the time of the merge checks. */
+  readonly deferred: readonly Step[]
   /** Whether a failed test of real processes runs once more. Only the merge checks allow that. */
   readonly allowsRetries: boolean
 }
@@ -12,7 +14,13 @@ export interface Plan {
 /** The test files of real processes, as in test/vitest.config.ts. Those of the browser have a step of their own. */
 const PROCESS_TEST = /^(?:test\/(?:cluster|conformance)\/.+|packages\/rpc\/src\/.+-process)\.test\.ts$/
 
-/** The steps depend only on the changed files. */
+/**
+ * A usual change plans about 30 minutes, but one that touches many parts would plan two hours. With this limit, a machine
+ * that takes 50 % longer than planned still ends within the 90 minutes that a run may take.
+ */
+export const PLANNED_SECONDS_MAX = 50 * 60
+
+/** The steps depend only on the changed files, and not on the speed of the machine. */
 export function planMergeChecks(steps: readonly Step[], changedFiles: readonly ChangedFile[]): Plan {
   const required = steps.filter(
     ({ when = [] }) =>
@@ -25,14 +33,30 @@ export function planMergeChecks(steps: readonly Step[], changedFiles: readonly C
     .filter(({ path, isDeleted }) => PROCESS_TEST.test(path) && !isDeleted && !isNamedByStep(path))
     .map(({ path }) => path)
   if (changedTests.length > 0) required.push(changedTestsStep(changedTests))
-  return { steps: packed(required), allowsRetries: true }
+
+  // The longest steps are deferred first, so that as many as possible run.
+  const optional = required.filter(({ when }) => Array.isArray(when))
+  const deferred: Step[] = []
+  let seconds = plannedSeconds(required)
+  for (const step of optional.toSorted((one, other) => plannedSeconds([other]) - plannedSeconds([one]))) {
+    if (seconds <= PLANNED_SECONDS_MAX) break
+    deferred.push(step)
+    seconds -= plannedSeconds([step])
+  }
+  return { steps: packed(required.filter((step) => !deferred.includes(step))), deferred, allowsRetries: true }
+}
+
+/** The usual duration of the steps on two cores. */
+export function plannedSeconds(steps: readonly Step[]): number {
+  return steps.reduce((sum, { seconds, cores }) => sum + (seconds * cores) / 2, 0)
 }
 
 /** Each name is a job, a step or `all`. Returns undefined if a name is unknown. */
 export function planForNames(steps: readonly Step[], names: readonly string[]): Plan | undefined {
   const selects = (name: string, step: Step): boolean => name === 'all' || name === step.job || name === step.name
   if (!names.every((name) => steps.some((step) => selects(name, step)))) return undefined
-  return { steps: packed(steps.filter((step) => names.some((name) => selects(name, step)))), allowsRetries: false }
+  const selected = steps.filter((step) => names.some((name) => selects(name, step)))
+  return { steps: packed(selected), deferred: [], allowsRetries: false }
 }
 
 /** The steps with one core run last and longest first, so that both cores finish at about the same time. */

@@ -6,7 +6,7 @@ export interface Step {
   /** The job of the nightly GitHub workflow that runs the step. */
   readonly job: string
   readonly command: readonly string[]
-  /** The usual duration on two cores at 2 GHz. It orders the steps, and bounds a step that hangs. */
+  /** The usual duration on two cores at 2 GHz. It limits the merge checks, and bounds a step that hangs. */
   readonly seconds: number
   /** A step with one core runs beside another such step. */
   readonly cores: 1 | 2
