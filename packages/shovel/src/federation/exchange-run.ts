@@ -24,6 +24,17 @@ const SUFFIXES = ['A', 'B'] as const
 /** How often the link checks that its internal exchange still exists upstream. */
 const CHECK_MS = 60_000
 
+/** Uses RabbitMQ's queue name, so that either broker can take over the other's queue. */
+export function upstreamQueueOf(
+  { vhost, name, upstream }: LinkSubject,
+  upstreamVhost: string,
+  cluster: string,
+): string {
+  const exchange = upstream.exchange ?? name
+  const end = vhost !== upstreamVhost ? `:${vhost}:${name}` : name === exchange ? '' : `:${name}`
+  return `federation: ${exchange} -> ${cluster}${end}`
+}
+
 export class ExchangeRun implements Run {
   readonly #subject: LinkSubject
   readonly #parts: FederationParts
@@ -65,7 +76,7 @@ export class ExchangeRun implements Run {
     if (found === undefined) throw new Error('the federated exchange was deleted')
     const outer = upstream.exchange ?? name
     await this.#ensureExchange(source, outer, found.record)
-    const queue = this.#queueName(outer, source.address.vhost)
+    const queue = upstreamQueueOf(this.#subject, source.address.vhost, this.#parts.clusterName())
     const ready = await this.#declareQueue(source, queue)
     const old = await this.#makeInner(source, queue)
     this.#source = source
@@ -82,13 +93,6 @@ export class ExchangeRun implements Run {
     const { type, durable, autoDelete, internal } = record
     const declare = { kind: 'exchange.declare', exchange, type, durable, autoDelete, internal, noWait: false } as const
     await source.ask({ ...declare, passive: false, arguments: record.arguments }, 'exchange.declare-ok')
-  }
-
-  /** Uses RabbitMQ's queue name, so that either broker can take over the other's queue. */
-  #queueName(exchange: string, upstreamVhost: string): string {
-    const { vhost, name } = this.#subject
-    const end = vhost !== upstreamVhost ? `:${vhost}:${name}` : name === exchange ? '' : `:${name}`
-    return `federation: ${exchange} -> ${this.#parts.clusterName()}${end}`
   }
 
   /** Resolves to the number of ready messages. */
