@@ -1,6 +1,8 @@
 /** Moves definitions and messages between RabbitMQ and Warren while clients keep running. */
 export { MigrationSupervisor } from './carrying/migration-supervisor.ts'
-export * from './migrate.ts'
+export { finishMigration } from './finish-migration.ts'
+export { handOverLinks } from './hand-over-links.ts'
+export { prepareMigration, rehearseMigration, startMigration, takeDefinitions } from './migrate.ts'
 export * from './migration-actions.ts'
 export type { MigrationPlan } from './migration-plan.ts'
 export { type MigratedQueue, type MigrationStatus, migrationStatus } from './migration-status.ts'

@@ -1,6 +1,5 @@
-/** The steps of a migration that change something: start, back and finish. Each can be repeated. */
-import { setTimeout as sleep } from 'node:timers/promises'
-import { type ExchangeName, fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
+import { fail, ok, type Result } from '@warren/kernel'
+import { hasCapability } from '@warren/model'
 import {
   checkDefinitions,
   type ImportOptions,
@@ -9,12 +8,17 @@ import {
   type Place,
   SECTIONS,
   sectionOf,
+  unretireCommands,
 } from '@warren/operations'
+import { parseBrokerAddress, remoteAddressesOf } from '@warren/shovel'
 import { carriedQueues } from './carrying/carried-queue.ts'
 import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels.ts'
-import { clearLosses } from './carrying/missing-messages.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
-import { newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
+import { federationKeysOf, newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
+import { copyBindings, downstreamQueues } from './links/downstream-bindings.ts'
+import { linkBrokers, linkTitle } from './links/link-broker.ts'
+import { startLinks } from './links/link-handover.ts'
+import { hostsOf } from './links/link-plan.ts'
 import {
   type MigrationPlan,
   type PlannedMigration,
@@ -22,16 +26,9 @@ import {
   planMigration,
   shownWarning,
 } from './migration-plan.ts'
-import { migrationStatus } from './migration-status.ts'
-import type { ApiAddress } from './rabbitmq/api-address.ts'
-import { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
-import {
-  isMigrationObject,
-  keyOf,
-  migrationDefinitions,
-  type NamedQueue,
-  UNROUTED,
-} from './state/migration-exchanges.ts'
+import { createUser, type Login, ownLogin, permissionsOf, removeUser, withLogin } from './rabbitmq/own-user.ts'
+import { RabbitmqApi, type RabbitmqOverview } from './rabbitmq/rabbitmq-api.ts'
+import { fallbackQueues, isFallback, migrationDefinitions, migrationPolicies } from './state/migration-exchanges.ts'
 import {
   type Direction,
   directionOf,
@@ -39,45 +36,35 @@ import {
   migrationOf,
   NO_MIGRATION,
   NO_QUORUM,
+  STEP_TO,
   storeMigration,
 } from './state/migration-record.ts'
 import { amqpAddressProblem, exclusionBy, type MigrationRequest, queueRules } from './state/migration-request.ts'
-import { copiedStreams, streamWarnings } from './streams/migrated-streams.ts'
-import { verifyMigration } from './verify-migration.ts'
+import { copiedStreams, planStreams } from './streams/migrated-streams.ts'
 
 /** `queues`: the number of queues whose messages are moved from now on; 0 when the plan has obstacles. */
 type StartedMigration = Direction & { readonly plan: MigrationPlan; readonly queues: number }
 
-type FinishedMigration = Direction & {
-  readonly queues: number
-  /** The number of messages moved, if all are known to have arrived; otherwise null. */
-  readonly moved: number | null
-  /** The former name of `moved`. */
-  readonly carried: number | null
-  readonly warnings: readonly string[]
+type Rehearsal = {
+  readonly plan: MigrationPlan
+  /** The number of queues that were declared; null when the plan has obstacles. */
+  readonly rehearsed: number | null
+  /** The links that were not created, because they connect to other brokers. */
+  readonly skipped_links: readonly string[]
 }
 
 interface Prepared extends PlannedMigration {
   readonly rabbitmq: RabbitmqApi
+  /** It has the credentials of the request, until `start` has created the migration's own user. */
   readonly record: MigrationRecord
-  readonly isKnown: boolean
+  readonly known: MigrationRecord | undefined
+  readonly wantsOwnUser: boolean
 }
-
-interface FinishOptions {
-  /** Skips every check. */
-  readonly isForced: boolean
-  /** Accepts that the delayed messages on RabbitMQ's other nodes cannot be counted. All other checks still apply. */
-  readonly ignoresUncountedDelayed: boolean
-}
-
-/** RabbitMQ updates its statistics every five seconds. */
-const STATISTICS_MS = 6_000
-const FORCE_HINT = '--force finishes the migration anyway and leaves the remaining messages where they are'
-const UNCOUNTED_HINT = 'if messages_delayed is 0 on every node, --ignore-uncounted-delayed skips only this check'
 
 /** Changes nothing, except for a short-lived shovel that tests the AMQP login. */
 export async function prepareMigration(place: Place, request: MigrationRequest): Promise<Result<Prepared, string>> {
-  const known = migrationOf(place.app.metadata)
+  const { metadata } = place.app
+  const known = migrationOf(metadata)
   const api = request.api ?? known?.api
   if (api === undefined) return fail(`${NO_MIGRATION}: give RabbitMQ's address as http://USER:PASSWORD@HOST:15672`)
   const found = RabbitmqApi.at(api)
@@ -95,19 +82,24 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
   const restartsTtl = request.restartsTtl ?? (known?.goal === goal && known.restartsTtl === true)
   const planned = await planMigration(place, rabbitmq, { ...request, restartsTtl }, exclusionBy(rules.value))
   if (!planned.ok) return planned
-  const { plan, overview, known: first } = planned.value
-  const isAsBefore = request.amqp.length === 0 && known?.api === api
+  const { plan, overview, loginQueue, ofGivenUser, streams, amqp10, links } = planned.value
+  const wantsOwnUser =
+    known === undefined
+      ? hasCapability(metadata.featureFlags, 'migratesLinks') && !request.amqp.some(hasLogin)
+      : known.hasOwnUser === true
+  const isSameApi = known?.api === (wantsOwnUser ? withLogin(api, ownLogin(known)) : api)
+  const isAsBefore = request.amqp.length === 0 && known !== undefined && isSameApi
   const amqp = isAsBefore ? known.amqp : amqpAddresses(rabbitmq.address, request.amqp, overview.amqpPort)
-  const obstacles = [...plan.obstacles]
+  const obstacles = [...plan.obstacles, ...(wantsOwnUser ? [] : ofGivenUser.obstacles)]
   if (amqp.length === 0) obstacles.push('RabbitMQ has no plain AMQP listener: use --amqp amqps://HOST:5671')
   else if (obstacles.length === 0) {
-    const problem = amqpAddressProblem(amqp) ?? (first && (await tryLogin(place, amqp, first)))
+    const problem =
+      amqpAddressProblem(amqp) ??
+      (await loginProblem(place, amqp, (user) => loginQueue(wantsOwnUser ? user : undefined)))
     // The trial can run on any node.
     const advice = problem?.includes('cannot be read') ? 'every node needs that file' : '--amqp sets another address'
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (${advice})`)
   }
-  const { streams, amqp10 } = planned.value
-  const copying = streams.length === 0 ? {} : { streams, streamPorts: overview.streamPorts }
   const record = {
     api,
     amqp,
@@ -115,17 +107,59 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     sinceMs: known?.sinceMs ?? Date.now(),
     rules: rules.value,
     restartsTtl,
-    ...copying,
+    ...(streams.length > 0 && { streams, streamPorts: overview.streamPorts }),
     ...(amqp10 && { amqp10 }),
+    ...(links.length > 0 && { links }),
+    ...(known?.goal === goal && known.holdsDownstream === true && { holdsDownstream: true }),
   }
-  const warnings = [...plan.warnings, ...(await streamWarnings(record, rabbitmq)).map(shownWarning)]
+  const ofStreams = await planStreams(place, record, rabbitmq)
+  const warnings = [...(wantsOwnUser ? [] : ofGivenUser.warnings), ...ofStreams.warnings].map(shownWarning)
   return ok({
     ...planned.value,
-    plan: { ...plan, obstacles, warnings },
+    plan: { ...plan, obstacles: [...obstacles, ...ofStreams.obstacles], warnings: [...plan.warnings, ...warnings] },
     rabbitmq,
     record,
-    isKnown: known !== undefined,
+    known,
+    wantsOwnUser,
   })
+}
+
+/** Whether an AMQP address has credentials, or logs in with a client certificate. */
+function hasLogin(address: string): boolean {
+  return /@|=external/i.test(address)
+}
+
+async function loginProblem(
+  place: Place,
+  amqp: readonly string[],
+  queueOf: PlannedMigration['loginQueue'],
+): Promise<string | undefined> {
+  const address = parseBrokerAddress(amqp[0] ?? '')
+  const queue = queueOf(address.ok ? address.value.user : undefined)
+  return queue && tryLogin(place, amqp, queue)
+}
+
+/**
+ * Imports the definitions as `start` does, and only reads from RabbitMQ. A link is created only if both its ends are
+ * this cluster, so that it takes nothing from another broker and sends nothing to one.
+ */
+export async function rehearseMigration(place: Place, request: MigrationRequest): Promise<Result<Rehearsal, string>> {
+  if (migrationOf(place.app.metadata) !== undefined)
+    return fail('a migration is in progress: rehearse on another cluster')
+  const prepared = await prepareMigration(place, request)
+  if (!prepared.ok) return prepared
+  const { plan, document, links, rabbitmq } = prepared.value
+  if (plan.obstacles.length > 0) return ok({ plan, rehearsed: null, skipped_links: [] })
+  const imported = await define(place, document, {
+    refusalOf: request.refusalOf,
+    refusalOfResult: request.refusalOfResult,
+  })
+  if (!imported.ok) return imported
+  const remote = links.filter(({ component, here }) => remoteAddressesOf(component, here).length > 0)
+  const local = links.filter((link) => !remote.includes(link))
+  const started = await startLinks(place, linkBrokers(place, rabbitmq, 'here').target, local)
+  if (!started.ok) return started
+  return ok({ plan, rehearsed: sectionOf(document, 'queues').length, skipped_links: remote.map(linkTitle) })
 }
 
 /** `start` and `back`. Changes nothing when the plan has obstacles. */
@@ -133,37 +167,113 @@ export async function startMigration(
   place: Place,
   request: MigrationRequest,
 ): Promise<Result<StartedMigration, string>> {
-  const { goal } = request
+  const { goal, refusalOf, refusalOfResult } = request
   const prepared = await prepareMigration(place, request)
   if (!prepared.ok) return prepared
-  const { plan, document, returned, record, rabbitmq, carried, isKnown } = prepared.value
-  if (plan.obstacles.length > 0) return ok({ plan, ...directionOf(goal), queues: 0 })
+  const { document, known } = prepared.value
+  const refused = (plan: MigrationPlan) => ok({ plan, ...directionOf(goal), queues: 0 })
+  if (prepared.value.plan.obstacles.length > 0) return refused(prepared.value.plan)
   const { app } = place
   // A repeated step adds new definitions only, so that it does not undo changes made on Warren since.
-  const isFirst = !isKnown && goal === 'here'
+  const isFirst = known === undefined && goal === 'here'
   const definitions = isFirst ? document : newDefinitions(document, ownDefinitions(app.metadata))
-  const { refusalOf, refusalOfResult } = request
   const invalid = await checkDefinitions(place, [{ document: definitions }], {
     isCopy: true,
     refusalOf,
     refusalOfResult,
   })
   if (invalid !== undefined) return fail(`${invalid.text}; nothing was changed`)
-  const ways = migrationDefinitions(carried)
+
+  const chosen = await withOwnUser(prepared.value, request)
+  if (!chosen.ok) return chosen
+  const { plan, record, returned, rabbitmq, carried, vhosts, overview, login } = chosen.value
+  if (plan.obstacles.length > 0) return refused(plan)
+  const policies = migrationPolicies(
+    federatedVhosts(document, ownDefinitions(app.metadata)).filter((one) => vhosts.includes(one)),
+  )
+  const ways = { ...migrationDefinitions(carried), policies }
   // RabbitMQ comes first: if it refuses a definition, Warren is unchanged and messages keep their direction.
-  const sections = SECTIONS.map((section) => [section, [...sectionOf(returned, section), ...sectionOf(ways, section)]])
-  const there = await rabbitmq.define(Object.fromEntries(sections))
-  if (!there.ok) return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
+  const parts = [returned, ways, login === undefined ? {} : permissionsOf(login, vhosts)]
+  const sections = SECTIONS.map((section) => [section, parts.flatMap((part) => sectionOf(part, section))])
+  // RabbitMQ may import exchanges before policies.
+  const first =
+    policies.length === 0 ? ok(undefined) : await rabbitmq.define({ vhosts: sectionOf(returned, 'vhosts'), policies })
+  const there = first.ok ? await rabbitmq.define(Object.fromEntries(sections)) : first
+  if (!there.ok) {
+    if (known === undefined && login !== undefined) await removeUser(rabbitmq, login.user)
+    return fail(`${there.error}\nWarren was not changed; RabbitMQ may have created some definitions`)
+  }
   // Once the record is stored, the migration can be resumed or finished whatever fails below.
   if (!(await storeMigration(app, record)).ok) return fail(`${NO_QUORUM}; run the command again`)
+  for (const command of unretireCommands(amqpEndpoints(record, rabbitmq, overview))) await app.propose(command)
   const imported = await define(place, definitions, { refusalOf })
   if (!imported.ok) return imported
   const here = await define(place, ways)
   if (!here.ok) return here
-  if (!(await clearShovels(app, exclusionBy(record.rules)))) return fail(`${NO_QUORUM}; run the command again`)
-  const set = await setShovels(place, { record, rabbitmq }, carried)
+  const isExcluded = exclusionBy(record.rules)
+  if (!(await clearShovels(app, (queue) => !isFallback(queue) && isExcluded(queue))))
+    return fail(`${NO_QUORUM}; run the command again`)
+  const set = await setShovels(place, { record, rabbitmq }, [...carried, ...fallbackQueues(carried)])
   if (!set.ok) return set
-  return ok({ plan, ...directionOf(goal), queues: carriedQueues(app.metadata).length + copiedStreams(record).length })
+  const served = await serveLinks(place, rabbitmq, record)
+  if (!served.ok) return fail(`${served.error}\nMove no publisher yet: fix that, and run ${STEP_TO[goal]} again`)
+  return ok({ plan, ...directionOf(goal), queues: queueCount(place, record) })
+}
+
+function federatedVhosts(...documents: readonly JsonObject[]): readonly string[] {
+  const policies = documents.flatMap((document) => sectionOf(document, 'policies'))
+  return [...new Set(policies.filter((one) => federationKeysOf(one) !== 'none').map(({ vhost }) => String(vhost)))]
+}
+
+/** Switches to the migration's own user. If RabbitMQ does not accept one, the given user needs the permissions. */
+async function withOwnUser(
+  prepared: Prepared,
+  request: MigrationRequest,
+): Promise<Result<Prepared & { readonly login?: Login }, string>> {
+  const { plan, record, known, rabbitmq, ofGivenUser, wantsOwnUser } = prepared
+  if (!wantsOwnUser) return ok(prepared)
+  const login = ownLogin(known)
+  const own = await createUser(rabbitmq, record.api, login)
+  if (own.ok) {
+    const keepsLogin = (address: string): boolean =>
+      known?.amqp.includes(address) === true || request.amqp.includes(address)
+    const amqp = record.amqp.map((address) => (keepsLogin(address) ? address : withLogin(address, login)))
+    const api = withLogin(record.api, login)
+    return ok({ ...prepared, login, rabbitmq: own.value, record: { ...record, api, amqp, hasOwnUser: true } })
+  }
+  if (known !== undefined) return own
+  const means = `is used for the migration, which cannot log in with a user of its own (${own.error}). The cluster stores its password until finish.`
+  const warnings = [{ kind: 'user', vhost: '', name: rabbitmq.address.user, means }, ...ofGivenUser.warnings]
+  return ok({
+    ...prepared,
+    plan: { ...plan, obstacles: ofGivenUser.obstacles, warnings: [...plan.warnings, ...warnings.map(shownWarning)] },
+  })
+}
+
+/** Resolves when the links that read from the brokers get the publishes of both (HANDOVER-1, HANDOVER-4). */
+async function serveLinks(place: Place, rabbitmq: RabbitmqApi, record: MigrationRecord): Promise<Result<void, string>> {
+  const copied = await copyBindings(place, rabbitmq, downstreamQueues(place.app.metadata))
+  if (!copied.ok) return copied
+  const links = record.links?.filter(({ runsOn }) => runsOn === 'both') ?? []
+  return startLinks(place, linkBrokers(place, rabbitmq, record.goal).target, links)
+}
+
+export function queueCount({ app }: Place, record: MigrationRecord): number {
+  return carriedQueues(app.metadata).filter(({ name }) => !isFallback(name)).length + copiedStreams(record).length
+}
+
+/** The hosts and ports by which links may know RabbitMQ. A node named after localhost says nothing about its machine. */
+export function amqpEndpoints(
+  { amqp }: MigrationRecord,
+  rabbitmq: RabbitmqApi,
+  overview: RabbitmqOverview | undefined,
+) {
+  const used = amqp.flatMap((text) => {
+    const address = parseBrokerAddress(text)
+    return address.ok && address.value.host !== undefined ? { host: address.value.host, port: address.value.port } : []
+  })
+  const hosts = overview === undefined ? [] : hostsOf(rabbitmq, overview).filter((host) => host !== 'localhost')
+  return [...used, ...hosts.flatMap((host) => overview?.amqpPorts.map((port) => ({ host, port })) ?? [])]
 }
 
 /**
@@ -187,51 +297,6 @@ export async function takeDefinitions(
   return imported.ok ? ok({ plan, defined: sectionOf(document, 'queues').length }) : imported
 }
 
-/** Fails while the source broker has messages or clients, unless `isForced`. */
-export async function finishMigration(
-  place: Place,
-  { isForced, ignoresUncountedDelayed }: FinishOptions,
-): Promise<Result<FinishedMigration, string>> {
-  const { app } = place
-  const record = migrationOf(app.metadata)
-  if (record === undefined) return fail(NO_MIGRATION)
-  // RabbitMQ's counts are several seconds old, so it must be empty at two checks.
-  for (const pauseMs of isForced ? [] : [0, STATISTICS_MS]) {
-    await sleep(pauseMs)
-    const status = await migrationStatus(place)
-    if (!status.ok) return fail(`${status.error}\n${FORCE_HINT}`)
-    if (status.value.left.length > 0) return fail(`${status.value.left.join('\n')}\n${FORCE_HINT}`)
-  }
-  const proof = isForced ? undefined : await verifyMigration(place)
-  if (proof?.ok === false) return fail(`${proof.error}\n${FORCE_HINT}`)
-  // Verifying can take 30 seconds, in which messages or clients may have reached the source broker.
-  const { missing = [], left = [], unknown = [], uncounted_delayed: uncounted = [] } = proof?.value ?? {}
-  if (missing.length + left.length > 0) return fail([...missing, ...left, FORCE_HINT].join('\n'))
-  // Once the shovels are gone, a delayed message that becomes due stays on RabbitMQ.
-  if (uncounted.length > 0 && !ignoresUncountedDelayed)
-    return fail([...uncounted.map((text) => `could not verify ${text}`), UNCOUNTED_HINT, FORCE_HINT].join('\n'))
-  const queues = carriedQueues(app.metadata).length + copiedStreams(record).length
-  const warnings = await cleanUp(place, record)
-  if (!warnings.ok) return warnings
-  if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
-  await clearLosses(app)
-  const unverified = unknown.map((text) => `could not verify ${text}`)
-  return ok({
-    ...directionOf(record.goal),
-    queues,
-    moved: carriedIn(proof),
-    carried: carriedIn(proof),
-    warnings: [...unverified, ...warnings.value],
-  })
-}
-
-function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {
-  if (proof?.ok !== true || proof.value.missing.length > 0) return null
-  // Uncounted delayed messages were never moved, so they do not affect the count of moved messages.
-  if (proof.value.unknown.length > proof.value.uncounted_delayed.length) return null
-  return proof.value.totals.moved_to_warren + proof.value.totals.moved_to_rabbitmq
-}
-
 /** Queues of a running RabbitMQ keep their types. Those of a file get the default type, as in any other import. */
 async function define(
   place: Place,
@@ -244,78 +309,10 @@ async function define(
 
 /** An address without credentials gets those of the HTTP API. */
 function amqpAddresses(
-  { host, user, password }: ApiAddress,
+  address: RabbitmqApi['address'],
   given: readonly string[],
   port: number | undefined,
 ): readonly string[] {
-  const credentials = `${encodeURIComponent(user)}:${encodeURIComponent(password)}@`
-  if (given.length === 0) return port === undefined ? [] : [`amqp://${credentials}${host}:${port}`]
-  return given.map((one) => (one.includes('@') ? one : one.replace(/^(amqps?:\/\/)/, `$1${credentials}`)))
-}
-
-const AT_ONCE = 16
-const ROUNDS_MAX = 3
-/**
- * The deletion order. The queue must outlive the exchanges whose unroutable messages it saves, and a RabbitMQ 3.10
- * queue can crash if it is deleted at the same time as an exchange that it is bound to.
- */
-const KINDS = ['exchanges', 'queues'] as const
-
-type MigrationObject = NamedQueue & { readonly kind: (typeof KINDS)[number] }
-
-/** Removes what the migration created on both brokers. Resolves to a warning for each harmless leftover. */
-async function cleanUp(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
-  if (!(await clearShovels(place.app))) return fail(`${NO_QUORUM}; run finish again`)
-  return ok([...(await cleanUpWarren(place)), ...(await cleanUpRabbitmq(record))])
-}
-
-async function cleanUpWarren({ app }: Place): Promise<readonly string[]> {
-  const failures: string[] = []
-  for (const { vhost, name } of sectionOf(ownDefinitions(app.metadata), 'exchanges').filter(isMigrationObject)) {
-    // The names come from the metadata.
-    const place = { vhost: String(vhost) as VhostName, name: String(name) as ExchangeName }
-    const outcome = await app.propose({ kind: 'deleteExchange', ...place, ifUnused: false })
-    if (!outcome.ok) failures.push(`exchange "${place.name}" was not deleted from Warren: ${outcome.error.kind}`)
-  }
-  for (const { name: vhost } of app.metadata.vhosts()) {
-    const queue = app.metadata.queue(vhost, UNROUTED as QueueName)
-    const deleted = queue && (await app.deleteQueue(queue, { ifUnused: false, ifEmpty: true }))
-    if (deleted?.ok === false)
-      failures.push(`queue "${UNROUTED}" in vhost "${vhost}" was not deleted from Warren: it may hold messages`)
-  }
-  return failures
-}
-
-/**
- * Checks the result in the definitions instead of trusting the responses. RabbitMQ 3.10 reports a queue as deleted even
- * if its process crashed and was restarted, and the response to a successful deletion can be lost.
- */
-async function cleanUpRabbitmq({ api }: MigrationRecord): Promise<readonly string[]> {
-  const found = RabbitmqApi.at(api)
-  if (!found.ok) return [found.error]
-  const rabbitmq = found.value
-  /** The last error of each object, by `keyOf` kind, vhost and name. */
-  const refusals = new Map<string, string>()
-  const remove = async ({ kind, vhost, name }: MigrationObject): Promise<void> => {
-    const removed = await rabbitmq.remove(kind, { vhost, name })
-    if (!removed.ok) refusals.set(keyOf(kind, vhost, name), removed.error)
-  }
-  for (let round = 0; ; round += 1) {
-    const definitions = await rabbitmq.definitions()
-    if (!definitions.ok) return [`the migration's exchanges and queues may remain on RabbitMQ: ${definitions.error}`]
-    const left = KINDS.flatMap((kind) =>
-      sectionOf(definitions.value, kind)
-        .filter(isMigrationObject)
-        .map(({ vhost, name }) => ({ kind, vhost: String(vhost), name: String(name) })),
-    )
-    if (left.length === 0 || round === ROUNDS_MAX)
-      return left.map(({ kind, vhost, name }) => {
-        const reason = refusals.get(keyOf(kind, vhost, name)) ?? 'RabbitMQ reported it as deleted, but still lists it'
-        return `${kind.slice(0, -1)} "${name}" in vhost "${vhost}" remains on RabbitMQ: ${reason}`
-      })
-    for (const kind of KINDS) {
-      const ofKind = left.filter((one) => one.kind === kind)
-      for (let at = 0; at < ofKind.length; at += AT_ONCE) await Promise.all(ofKind.slice(at, at + AT_ONCE).map(remove))
-    }
-  }
+  if (given.length === 0) return port === undefined ? [] : [withLogin(`amqp://${address.host}:${port}`, address)]
+  return given.map((one) => (one.includes('@') ? one : withLogin(one, address)))
 }

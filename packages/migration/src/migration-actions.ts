@@ -10,7 +10,9 @@ import {
   unavailable,
 } from '@warren/operations'
 import { z } from 'zod'
-import { finishMigration, prepareMigration, startMigration, takeDefinitions } from './migrate.ts'
+import { finishMigration } from './finish-migration.ts'
+import { handOverLinks } from './hand-over-links.ts'
+import { prepareMigration, rehearseMigration, startMigration, takeDefinitions } from './migrate.ts'
 import type { MigrationPlan } from './migration-plan.ts'
 import { type MigrationStatus, migrationStatus } from './migration-status.ts'
 import { AMQP10_CHOICES, directionOf, migrationOf, NO_MIGRATION, type Side } from './state/migration-record.ts'
@@ -98,6 +100,36 @@ export const startStep = defineAction({
   route: { ...ROUTE, at: 'PUT /migration', isConflict: ({ plan }) => plan.obstacles.length > 0 },
 })
 
+export const rehearseStep = defineAction({
+  name: 'rehearseMigration',
+  summary: "Copy RabbitMQ's definitions to this cluster, without changing RabbitMQ or taking its messages",
+  input: z.object({
+    address: z.string().describe('The HTTP API of RabbitMQ: http://USER:PASSWORD@HOST:15672'),
+    amqp: REQUEST.shape.amqp,
+    amqp10: REQUEST.shape.amqp10,
+    exclude: REQUEST.shape.exclude,
+    include: REQUEST.shape.include,
+    restart_ttl: REQUEST.shape.restart_ttl,
+  }),
+  destroys: false,
+  permission,
+  run: async (context, input) => orRejected(await rehearseMigration(context, requestOf(context, input))),
+  route: { ...ROUTE, at: 'POST /migration/rehearsal', isConflict: ({ plan }) => plan.obstacles.length > 0 },
+})
+
+export const handoverStep = defineAction({
+  name: 'handOverLinks',
+  summary: 'Hand over the shovels and federation links that involve other brokers',
+  destroys: false,
+  permission,
+  async run(context) {
+    if (migrationOf(context.app.metadata) === undefined) return refusal('missing', NO_MIGRATION)
+    const handed = await handOverLinks(context, callerOf(context))
+    return handed.ok ? handed : refusal('conflict', handed.error)
+  },
+  route: { ...ROUTE, at: 'POST /migration/handover' },
+})
+
 export const verifyStep = defineAction({
   name: 'verifyMigration',
   summary: 'Verify the migration',
@@ -121,7 +153,7 @@ export const finishStep = defineAction({
   route: { ...ROUTE, at: 'DELETE /migration' },
 })
 
-export const MIGRATION_ACTIONS = [statusStep, startStep, finishStep, planStep, verifyStep]
+export const MIGRATION_ACTIONS = [statusStep, startStep, finishStep, planStep, rehearseStep, handoverStep, verifyStep]
 
 function orRejected<Value>(result: Result<Value, string>): Outcome<Value> {
   return result.ok ? result : refusal('rejected', result.error)
@@ -135,8 +167,11 @@ function inProgress<Value>({ app }: ActionContext, result: Result<Value, string>
 function requestOf(context: ActionContext, input: z.output<typeof REQUEST>): MigrationRequest {
   const { address: api, amqp = [], exclude, include, restart_ttl: restartsTtl, amqp10 } = input
   const addresses = (typeof amqp === 'string' ? amqp.split(',') : amqp).map((one) => one.trim()).filter(Boolean)
-  const caller = { user: context.user?.principal, ...importRefusalsOf(context) }
-  return { api, amqp: addresses, goal: goalOf(input), exclude, include, restartsTtl, amqp10, ...caller }
+  return { api, amqp: addresses, goal: goalOf(input), exclude, include, restartsTtl, amqp10, ...callerOf(context) }
+}
+
+function callerOf(context: ActionContext): Pick<MigrationRequest, 'user' | 'refusalOf' | 'refusalOfResult'> {
+  return { user: context.user?.principal, ...importRefusalsOf(context) }
 }
 
 function goalOf({ target, goal }: { target?: string | undefined; goal?: Side | undefined }): Side {

@@ -1,20 +1,23 @@
 /** What a migration would do, what clients would notice, and what prevents it. Changes nothing on either broker. */
 
-import { mayAccess, type Principal, whenSettled } from '@warren/auth'
-import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
-import { type Access, compilePattern, type Metadata } from '@warren/model'
+import { fail, ok, type Result, type VhostName } from '@warren/kernel'
+import type { Metadata } from '@warren/model'
 import { compareDefinitions, isJsonObject, type JsonObject, type Place, sectionOf } from '@warren/operations'
+import { rabbitmqAccessObstacles, shellWord, warrenAccessObstacles } from './access-obstacles.ts'
 import { lastingQueues } from './carrying/carried-queue.ts'
 import { type ClientWarning, clientWarnings, usesOnRabbitmq, usesOnWarren } from './client-warnings.ts'
 import { type AdaptedDefinitions, adaptDefinitions, type Difference } from './definitions/adapted-definitions.ts'
 import { typeOf } from './definitions/definitions-file.ts'
 import { isMqtt5Subscription } from './definitions/mqtt-sessions.ts'
 import {
+  federationKeysOf,
   lostFeatures,
   newDefinitions,
   ownDefinitions,
   returnedDefinitions,
 } from './definitions/returned-definitions.ts'
+import { downstreamObstacles, planLinks, withoutLinks } from './links/link-plan.ts'
+import { type LinkProgress, linkRow } from './links/link-status.ts'
 import { amqp10Warnings, bothSidesWarnings, protocolWarnings } from './protocol-warnings.ts'
 import { parseApiAddress } from './rabbitmq/api-address.ts'
 import type {
@@ -26,14 +29,15 @@ import type {
 } from './rabbitmq/rabbitmq-api.ts'
 import { isRelease4, limitsOnlyQuorumConsumers } from './rabbitmq/release.ts'
 import {
+  isFederationQueue,
+  isMigrationObject,
   keyOf,
-  migrationExchange,
   type NamedQueue,
-  UNROUTED,
   withoutMigrationObjects,
 } from './state/migration-exchanges.ts'
-import { type MigrationRecord, migrationOf } from './state/migration-record.ts'
+import { type MigratedLink, type MigrationRecord, migrationOf } from './state/migration-record.ts'
 import { type MigrationRequest, unmatchedPatterns } from './state/migration-request.ts'
+import { type TemporarySubscribers, temporarySubscribers } from './temporary-subscribers.ts'
 
 type PlannedKind = {
   /** `what` is the former name of `kind`, and `becomes` that of `on_warren`. */
@@ -52,6 +56,11 @@ export type MigrationPlan = {
   readonly differences: readonly ReturnType<typeof shownDifference>[]
   /** What clients will notice. Warnings do not prevent the migration. */
   readonly warnings: readonly ReturnType<typeof shownWarning>[]
+  /** The shovels and federation upstreams that move, each with the broker on which it runs after this step. */
+  readonly links: readonly Omit<LinkProgress, 'problem'>[]
+  /** The queues of downstream brokers' federation links. */
+  readonly downstream_links: readonly NamedQueue[]
+  readonly temporary_subscribers: readonly TemporarySubscribers[]
   /** The migration can start when there are none. */
   readonly obstacles: readonly string[]
 }
@@ -74,14 +83,20 @@ export interface PlannedMigration {
   readonly amqp10: MigrationRecord['amqp10']
   /** The queues whose messages are moved. */
   readonly carried: readonly { readonly vhost: VhostName; readonly name: string }[]
-  /** One of those queues that exists on RabbitMQ, for the login test. */
-  readonly known: PlannedMigration['carried'][number] | undefined
+  /** One of those queues that exists on RabbitMQ, for the login test. With `user`, one that this user may read. */
+  loginQueue(user?: string): PlannedMigration['carried'][number] | undefined
+  readonly links: readonly MigratedLink[]
+  /** The vhosts of RabbitMQ, with those that `back` creates. */
+  readonly vhosts: readonly string[]
+  /** What is wrong with the given user. It matters only if the shovels log in as that user. */
+  readonly ofGivenUser: { readonly obstacles: readonly string[]; readonly warnings: readonly ClientWarning[] }
   /** The streams of RabbitMQ that are not excluded. */
   readonly streams: readonly NamedQueue[]
 }
 
 interface PlannedReturn extends Pick<PlannedMigration, 'carried'>, AdaptedDefinitions {
   readonly warnings: readonly ClientWarning[]
+  readonly obstacles: readonly string[]
 }
 
 interface RabbitmqState extends Pick<SourceState, 'definitions' | 'queues'> {
@@ -109,33 +124,113 @@ export async function planMigration(
   const read = await readRabbitmq(rabbitmq)
   if (!read.ok) return read
   const { overview, definitions, queues, consumers } = read.value
+  const scope = await planScope(place, rabbitmq, read.value, { goal: request.goal, isExcluded })
+  const { taken, back, ofLinks, theirs, all, carried, streams } = scope
+  const { links } = ofLinks
+  const included = queues.filter(({ name }) => !isExcluded(name))
+  const returned = back?.document ?? {}
+  const obstacles = await obstaclesOf(place, rabbitmq, request, { ...scope, included, consumers, isExcluded })
+  const amqp10 = await amqp10Of(place.app.metadata, rabbitmq, read.value, request)
+  const uses = [usesOnRabbitmq(queues, consumers, amqp10?.inspects === true), await usesOnWarren(place)]
+  const warnings = [
+    ...all
+      .filter(({ name }) => isExcluded(name))
+      .map(({ vhost, name }) => ({ kind: 'queue', vhost, name, means: EXCLUDED })),
+    ...clientWarnings(carried, uses, request.restartsTtl === true),
+    ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
+    ...(back === undefined ? protocolWarnings(overview.listeners, place.node.settings.plugins.enabled) : []),
+    ...amqp10Warnings(overview, amqp10, included),
+    ...bothSidesWarnings(overview.listeners),
+  ]
+  const subscribers = await temporarySubscribers(place, rabbitmq, { queues, links })
+  if (!subscribers.ok) return subscribers
+  const plan = {
+    ...taken.plan,
+    links: links.map(linkRow),
+    downstream_links: carried.filter(({ name }) => isFederationQueue(name)).map(({ vhost, name }) => ({ vhost, name })),
+    temporary_subscribers: subscribers.value,
+    obstacles,
+    warnings: warnings.map(shownWarning),
+    differences: [...(back ?? taken.plan).differences, ...ofLinks.differences].map(shownDifference),
+  }
+  const mayRead = (user: string | undefined, queue: NamedQueue): boolean =>
+    user === undefined || rabbitmqAccessObstacles(definitions, {}, user, [queue]).length === 0
+  return ok({
+    document: taken.document,
+    returned,
+    plan,
+    overview,
+    amqp10,
+    carried,
+    streams,
+    links,
+    vhosts: [definitions, returned].flatMap((one) => sectionOf(one, 'vhosts').map(({ name }) => String(name))),
+    loginQueue: (user) => theirs.find((queue) => !isExcluded(queue.name) && mayRead(user, queue)),
+    ofGivenUser: {
+      obstacles: rabbitmqAccessObstacles(definitions, returned, overview.user, [...carried, ...streams]),
+      warnings: userIdWarnings(overview),
+    },
+  })
+}
+
+/** The definitions, links, queues and streams that a migration covers. `all` includes the excluded queues. */
+async function planScope(
+  place: Place,
+  rabbitmq: RabbitmqApi,
+  state: RabbitmqState,
+  { goal, isExcluded }: Pick<MigrationRequest, 'goal'> & { isExcluded(queue: string): boolean },
+) {
+  const { overview, definitions, queues } = state
   const { version, clusterName } = overview
+  const { metadata } = place.app
+  const own = ownDefinitions(metadata)
+  const ofLinks = await planLinks(place, rabbitmq, {
+    goal,
+    overview,
+    definitions: { here: own, there: definitions },
+  })
+  const { links } = ofLinks
   const taken = await planDefinitions(place, {
     from: rabbitmq.address.shown,
     version,
     clusterName,
-    definitions,
+    definitions: withoutLinks(definitions, links, clusterName),
     queues,
   })
   const theirs = lastingIn(taken.document, (type) => type !== 'stream')
   const allStreams = lastingIn(taken.document, (type) => type === 'stream')
   const streams = allStreams.filter(({ name }) => !isExcluded(name))
-  const { metadata } = place.app
-  const back = request.goal === 'there' ? planReturn(metadata, definitions, overview) : undefined
+  const back =
+    goal === 'there' ? planReturn(metadata, withoutLinks(own, links, metadata.clusterName), state) : undefined
   const all = [
     ...new Map([...theirs, ...(back?.carried ?? [])].map((one) => [keyOf(one.vhost, one.name), one])).values(),
   ]
   const carried = all.filter(({ name }) => !isExcluded(name))
-  const included = queues.filter(({ name }) => !isExcluded(name))
-  const returned = back?.document ?? {}
-  const obstacles = [
+  return { taken, back, ofLinks, theirs, all, carried, allStreams, streams }
+}
+
+async function obstaclesOf(
+  place: Place,
+  rabbitmq: RabbitmqApi,
+  request: MigrationRequest,
+  scope: Awaited<ReturnType<typeof planScope>> &
+    Pick<RabbitmqState, 'consumers'> & {
+      readonly included: readonly RabbitmqQueue[]
+      isExcluded(queue: string): boolean
+    },
+): Promise<readonly string[]> {
+  const { metadata } = place.app
+  const { taken, back, ofLinks, all, carried, allStreams, streams, included } = scope
+  return [
     ...otherMigration(migrationOf(metadata), rabbitmq),
     ...taken.plan.obstacles,
     ...unmatchedPatterns(
       request,
       [...all, ...allStreams].map(({ name }) => name),
     ),
-    ...rabbitmqAccessObstacles(definitions, returned, overview.user, [...carried, ...streams]),
+    ...ofLinks.obstacles,
+    ...downstreamObstacles(metadata, all, scope),
+    ...(back?.obstacles ?? []),
     ...(request.user === undefined
       ? []
       : await warrenAccessObstacles(metadata, request.user, [...carried, ...streams])),
@@ -145,27 +240,6 @@ export async function planMigration(
       ? [`at most ${CARRIED_MAX} queues can be moved at a time, not ${carried.length}: use --exclude`]
       : []),
   ]
-  const amqp10 = await amqp10Of(metadata, rabbitmq, read.value, request)
-  const uses = [usesOnRabbitmq(queues, consumers, amqp10?.inspects === true), await usesOnWarren(place)]
-  const warnings = [
-    ...all
-      .filter(({ name }) => isExcluded(name))
-      .map(({ vhost, name }) => ({ kind: 'queue', vhost, name, means: EXCLUDED })),
-    ...clientWarnings(carried, uses, request.restartsTtl === true),
-    ...(back?.warnings ?? delayedExchangeWarnings(definitions)),
-    ...userIdWarnings(overview),
-    ...(back === undefined ? protocolWarnings(overview.listeners, place.node.settings.plugins.enabled) : []),
-    ...amqp10Warnings(overview, amqp10, included),
-    ...bothSidesWarnings(overview.listeners),
-  ]
-  const plan = {
-    ...taken.plan,
-    obstacles,
-    warnings: warnings.map(shownWarning),
-    differences: (back ?? taken.plan).differences.map(shownDifference),
-  }
-  const known = theirs.find(({ name }) => !isExcluded(name))
-  return ok({ document: taken.document, returned, plan, overview, amqp10, carried, known, streams })
 }
 
 /** If RabbitMQ does not say whether it has AMQP 1.0 clients, its messages are inspected. */
@@ -250,13 +324,16 @@ export async function planDefinitions(
     const [kind, means] = [section.slice(0, -1), "already exists on Warren and is replaced by RabbitMQ's"]
     return { kind, vhost: '', name, isLeftOut: false, means }
   })
-  const live = queues.filter(({ name }) => name !== UNROUTED)
+  const live = queues.filter(({ name }) => !isMigrationObject({ name }))
   const plan = {
     from,
     version,
     cluster: clusterName,
     obstacles,
     warnings: [],
+    links: [],
+    downstream_links: [],
+    temporary_subscribers: [],
     differences: [
       ...differences,
       ...deliveryLimits(document, version),
@@ -295,12 +372,15 @@ function consumerTimeouts({ node }: Place, document: JsonObject, version: string
 }
 
 /** Plans `back`: the definitions that RabbitMQ lacks, what it cannot do, and the queues whose messages can be moved. */
-function planReturn(metadata: Metadata, theirs: JsonObject, overview: RabbitmqOverview): PlannedReturn {
-  const own = withoutMigrationObjects(ownDefinitions(metadata))
-  const { document, differences } = returnedDefinitions(newDefinitions(own, theirs), overview)
+function planReturn(metadata: Metadata, own: JsonObject, { definitions, overview }: RabbitmqState): PlannedReturn {
+  const added = newDefinitions(withoutMigrationObjects(own), definitions)
+  const { document, differences } = returnedDefinitions(added, overview)
   const skipped = differences.filter(({ kind, isLeftOut }) => kind === 'queue' && isLeftOut)
   const skippedKeys = new Set(skipped.map(({ vhost, name }) => keyOf(vhost, name)))
-  const carried = lastingQueues(metadata).filter(({ vhost, name }) => !skippedKeys.has(keyOf(vhost, name)))
+  const ownKeys = new Set(sectionOf(own, 'queues').map(({ vhost, name }) => keyOf(vhost, name)))
+  const carried = lastingQueues(metadata).filter(
+    ({ vhost, name }) => ownKeys.has(keyOf(vhost, name)) && !skippedKeys.has(keyOf(vhost, name)),
+  )
   const warnings = carried.flatMap((queue) => {
     const { vhost, name, settings } = queue
     const lost = lostFeatures(queue, overview)
@@ -311,7 +391,10 @@ function planReturn(metadata: Metadata, theirs: JsonObject, overview: RabbitmqOv
     ]
     return texts.map((means) => ({ kind: 'queue', vhost, name, means }))
   })
-  return { document, differences, carried, warnings }
+  const obstacles = sectionOf(added, 'policies')
+    .filter((policy) => federationKeysOf(policy) === 'some')
+    .map(({ vhost, name }) => `policy "${name}" in vhost "${vhost}" has federation and other keys: set it on RabbitMQ`)
+  return { document, differences, carried, warnings, obstacles }
 }
 
 /** Only the brokers are compared, not the credentials. */
@@ -324,7 +407,7 @@ function otherMigration(record: MigrationRecord | undefined, { address }: Rabbit
 
 function diskObstacles({ node }: Place, queues: readonly RabbitmqQueue[]): readonly string[] {
   const needed = queues
-    .filter(({ name, type }) => name !== UNROUTED && type !== 'stream')
+    .filter(({ name, type }) => !isMigrationObject({ name }) && type !== 'stream')
     .reduce((sum, { messageBytes }) => sum + messageBytes, 0)
   const { diskFreeBytes: free, diskFreeLimitBytes: limit } = node.snapshot()
   // 0 means that the space was not measured, or that the node stores nothing on disk.
@@ -376,94 +459,4 @@ function otherKinds(document: JsonObject): readonly PlannedKind[] {
     const count = sectionOf(document, what).length
     return count === 0 ? [] : [{ what, count, messages: 0, becomes }]
   })
-}
-
-type MayAccess = (access: Access, kind: 'queue' | 'exchange', name: string) => boolean
-
-/** The shovels log in to RabbitMQ as `user`. `returned` has the definitions that RabbitMQ still lacks. */
-function rabbitmqAccessObstacles(
-  definitions: JsonObject,
-  returned: JsonObject,
-  user: string,
-  moved: readonly NamedQueue[],
-): readonly string[] {
-  const permissions = [...sectionOf(definitions, 'permissions'), ...sectionOf(returned, 'permissions')]
-  const newVhosts = new Set(sectionOf(returned, 'vhosts').map(({ name }) => name))
-  return [...Map.groupBy(moved, ({ vhost }) => vhost)].flatMap(([vhost, queues]) => {
-    const granted = permissions.find((one) => one['user'] === user && one['vhost'] === vhost)
-    const patternOf = (access: Access): ReturnType<typeof compilePattern> =>
-      compilePattern(String(granted?.[access] || '^$'))
-    const patterns = { configure: patternOf('configure'), write: patternOf('write'), read: patternOf('read') }
-    const lacking = lackingAccess(queues, (access, _kind, name) => {
-      const pattern = patterns[access]
-      return pattern.ok && pattern.value.matches(name)
-    })
-    const creation = newVhosts.has(vhost) ? `rabbitmqctl add_vhost ${shellWord(vhost)} && ` : ''
-    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'RabbitMQ', `${creation}rabbitmqctl`)]
-  })
-}
-
-/**
- * On Warren the shovels are not subject to permissions, so the HTTP user who starts them must be allowed to do the same
- * over AMQP. A vhost that the migration creates holds nothing to protect yet.
- */
-export function warrenAccessObstacles(
-  metadata: Metadata,
-  user: Principal,
-  moved: readonly NamedQueue[],
-): Promise<readonly string[]> {
-  // A backend's cache may be smaller than the number of questions.
-  const allowed = new Set<string>()
-  const mayIn =
-    (vhost: VhostName): MayAccess =>
-    (access, kind, name) => {
-      const key = JSON.stringify([vhost, access, kind, name])
-      if (!allowed.has(key) && mayAccess(metadata, user, { vhost, kind, name }, access)) allowed.add(key)
-      return allowed.has(key)
-    }
-  const check = () => {
-    const obstacles = obstaclesOnWarren(metadata, user.name, moved, mayIn)
-    return { ok: obstacles.length === 0, obstacles }
-  }
-  return new Promise((resolve) => whenSettled(user, check, ({ obstacles }) => resolve(obstacles)))
-}
-
-/** No search ends early, so that an authentication backend is asked all questions in one round. */
-function obstaclesOnWarren(
-  metadata: Metadata,
-  user: string,
-  moved: readonly NamedQueue[],
-  mayIn: (vhost: VhostName) => MayAccess,
-): readonly string[] {
-  return [...Map.groupBy(moved, ({ vhost }) => vhost as VhostName)].flatMap(([vhost, queues]) => {
-    if (metadata.vhost(vhost) === undefined) return []
-    const may = mayIn(vhost)
-    const isNew = (name: string): boolean => metadata.queue(vhost, name as QueueName) === undefined
-    const [undeclarable] = queues.filter(({ name }) => isNew(name) && !may('configure', 'queue', name))
-    const [unbindable] = queues.filter(({ name }) => !may('write', 'queue', name))
-    const lacking =
-      lackingAccess(queues, may) ??
-      (undeclarable && `configure queue "${undeclarable.name}"`) ??
-      (unbindable && `bind queue "${unbindable.name}"`)
-    return lacking === undefined ? [] : [obstacle(user, lacking, vhost, 'Warren', 'ctl')]
-  })
-}
-
-/** A shovel reads its queue on one broker and writes to the exchange that leads to it on the other. */
-function lackingAccess(queues: readonly NamedQueue[], may: MayAccess): string | undefined {
-  const [unreadable] = queues.filter(({ name }) => !may('read', 'queue', name))
-  if (unreadable !== undefined) return `read queue "${unreadable.name}"`
-  const [unwritable] = queues
-    .map(({ name }) => migrationExchange(name) ?? 'amq.default')
-    .filter((name) => !may('write', 'exchange', name))
-  return unwritable && `write to exchange "${unwritable}"`
-}
-
-function obstacle(user: string, action: string, vhost: string, broker: string, program: string): string {
-  const command = `${program} set_permissions -p ${shellWord(vhost)} ${shellWord(user)} '.*' '.*' '.*'`
-  return `user "${user}" may not ${action} in vhost "${vhost}" on ${broker}: ${command}`
-}
-
-function shellWord(text: string): string {
-  return /^[\w/.@-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`
 }

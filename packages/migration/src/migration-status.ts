@@ -2,7 +2,7 @@
 
 import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { isDelayQueue, isStream } from '@warren/model'
-import { gatherRows, listShovels, messagesIn, type Place, queueNumbers, type Row } from '@warren/operations'
+import { listShovels, messagesIn, type Place, queueNumbers } from '@warren/operations'
 import {
   type ConsumerCounts,
   carriedQueues,
@@ -10,8 +10,10 @@ import {
   isWaitQueue,
   shovelName,
 } from './carrying/carried-queue.ts'
-import { type ListedConnection, RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
-import { keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
+import { linkBrokers } from './links/link-broker.ts'
+import { isLinkConnection, type LinkProgress, linkProgress, remainingLinks } from './links/link-status.ts'
+import { RabbitmqApi, type RabbitmqQueue } from './rabbitmq/rabbitmq-api.ts'
+import { isMigrationObject, keyOf, type NamedQueue, UNROUTED } from './state/migration-exchanges.ts'
 import {
   BROKER_OF,
   type BrokerName,
@@ -24,6 +26,7 @@ import {
 } from './state/migration-record.ts'
 import { exclusionBy } from './state/migration-request.ts'
 import { type MigratedStream, newStreams, visitStreams } from './streams/migrated-streams.ts'
+import { type TemporarySubscribers, temporarySubscribers } from './temporary-subscribers.ts'
 
 /** The former names of fields, which responses have too. */
 const FORMER_NAMES = {
@@ -78,6 +81,8 @@ export type MigrationStatus = Direction & {
   readonly since: number
   readonly queues: readonly MigratedQueue[]
   readonly streams: readonly MigratedStream[]
+  readonly links: readonly LinkProgress[]
+  readonly temporary_subscribers: readonly TemporarySubscribers[]
   /** Exchanges of RabbitMQ's delayed-message plugin that still hold messages. */
   readonly delayed_exchanges: readonly { readonly vhost: string; readonly name: string; readonly messages: number }[]
   /** Clients of the source broker, with the number of their connections. */
@@ -113,11 +118,15 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
   if (!theirs.ok) return theirs
   const consumers = await countConsumers(place, rabbitmq)
   if (!consumers.ok) return consumers
-  const clients = await clientsOn(goal === 'here' ? 'there' : 'here', place, rabbitmq)
+  const clients = await clientsOfSource(place, rabbitmq, record)
   if (!clients.ok) return clients
+  const links = await linkProgress(place, rabbitmq, record)
+  if (!links.ok) return links
+  const subscribers = await temporarySubscribers(place, rabbitmq, { queues: theirs.value, links: record.links ?? [] })
+  if (!subscribers.ok) return subscribers
   const warnings: string[] = []
   const uncounted = theirs.value.filter(
-    ({ isCounted, name, type }) => !isCounted && name !== UNROUTED && type !== 'stream',
+    ({ isCounted, name, type }) => !isCounted && !isMigrationObject({ name }) && type !== 'stream',
   )
   if (goal === 'here' && uncounted.length > 0)
     warnings.push(
@@ -129,13 +138,15 @@ export async function migrationStatus(place: Place): Promise<Result<MigrationSta
     since: record.sinceMs,
     queues: await queueRows(place, record, { theirs: theirs.value, consumers: consumers.value, warnings }),
     streams: [...(await visitStreams({ place, record, rabbitmq })), ...newStreams(record, theirs.value)],
+    links: links.value,
+    temporary_subscribers: subscribers.value,
     delayed_exchanges: delayed.value
       .filter(({ messages }) => messages > 0)
       .map(({ vhost, name, messages }) => ({ vhost, name, messages })),
     clients: clients.value,
     warnings,
   }
-  return ok({ ...status, left: remainingWork(status) })
+  return ok({ ...status, left: [...remainingWork(status), ...remainingLinks(record, links.value, status.queues)] })
 }
 
 /** Adds to `warnings` for each node of Warren that does not respond, and for source queues without a count. */
@@ -179,7 +190,9 @@ async function queueRows(
   return [
     ...theirs.filter(({ type }) => type !== 'stream').map((queue) => row(queue.vhost, queue.name, queue)),
     ...(record.goal === 'here' ? [] : onlyHere.map(({ vhost, name }) => row(vhost, name, undefined))),
-  ].filter((queue) => queue.name !== UNROUTED || queue.messages_on_warren + queue.messages_on_rabbitmq > 0)
+  ].filter(
+    (queue) => !isMigrationObject({ name: queue.name }) || queue.messages_on_warren + queue.messages_on_rabbitmq > 0,
+  )
 }
 
 /** One sentence for each reason why the migration cannot be finished yet. */
@@ -240,46 +253,31 @@ function whyNotMoved({ name, to, excluded, wait_queue }: MigratedQueue, goal: Si
   return wait_queue ? `in wait queues until the TTL expires (${step} --restart-ttl moves them)` : 'not moved yet'
 }
 
-function namesOf(queues: readonly NamedQueue[]): string {
+export function namesOf(queues: readonly NamedQueue[]): string {
   return someOf(queues.map(({ vhost, name }) => (vhost === '/' ? name : `${name} (${vhost})`)))
 }
 
-function someOf(names: readonly string[]): string {
+export function someOf(names: readonly string[]): string {
   const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : ''
   return `${names.slice(0, NAMES_SHOWN).join(', ')}${more}`
 }
 
-async function clientsOn(
-  side: Side,
+/** The clients of the source broker, without the migration's shovels and the links that it moves. */
+export async function clientsOfSource(
   place: Place,
   rabbitmq: RabbitmqApi,
+  record: MigrationRecord,
 ): Promise<Result<MigrationStatus['clients'], string>> {
-  const found = side === 'there' ? await rabbitmq.connections() : ok(await connectionsOnWarren(place))
+  const found = await linkBrokers(place, rabbitmq, record.goal).source.connections()
   if (!found.ok) return found
   const counts: Record<string, number> = {}
-  for (const { user, host, vhost, name } of found.value) {
+  for (const connection of found.value) {
+    const { user, host, vhost, name } = connection
     // A connection without a vhost may be a health probe, or one of the migration's own that has no name yet.
-    if (vhost === '' || name.startsWith(SHOVEL_CLIENT)) continue
+    if (vhost === '' || name.startsWith(SHOVEL_CLIENT) || isLinkConnection(record, connection)) continue
     const who = LINK_CLIENT.test(name) ? name : user
     const client = host === '' ? who : `${who} from ${host}`
     counts[client] = (counts[client] ?? 0) + 1
   }
   return ok(counts)
-}
-
-async function connectionsOnWarren(place: Place): Promise<readonly ListedConnection[]> {
-  const columns = ['user', 'peer_host', 'vhost', 'client_properties']
-  const { rows } = await gatherRows(place, { what: 'connections', columns })
-  return rows.map((row) => ({
-    user: String(row['user']),
-    host: String(row['peer_host']),
-    vhost: String(row['vhost']),
-    name: connectionName(row),
-  }))
-}
-
-function connectionName({ client_properties: properties }: Row): string {
-  const entries = Array.isArray(properties) ? properties : []
-  const entry = entries.find((one) => Array.isArray(one) && one[0] === 'connection_name')
-  return Array.isArray(entry) ? String(entry[2]) : ''
 }

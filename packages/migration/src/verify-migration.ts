@@ -20,8 +20,8 @@ import {
   withFormerNames,
 } from './migration-status.ts'
 import type { RabbitmqApi } from './rabbitmq/rabbitmq-api.ts'
-import { keyOf } from './state/migration-exchanges.ts'
-import { directionOf, type MigrationRecord, type Side } from './state/migration-record.ts'
+import { isFallback, isFederationQueue, keyOf } from './state/migration-exchanges.ts'
+import { directionOf, type MigrationRecord, otherSide, type Side, TITLE_OF } from './state/migration-record.ts'
 import { type Arrivals, arrivalsOf, type CarriedSum, carriedSums } from './verifying/carried-sums.ts'
 import { type SoughtSamples, soughtSamples } from './verifying/find-bodies.ts'
 
@@ -77,9 +77,6 @@ export type MigrationProof = Pick<MigrationStatus, 'from' | 'target' | 'goal' | 
 
 const DELAYED_MESSAGES = 'messages in delayed-message exchanges'
 const NO_SAMPLES: SoughtSamples = { sought: 0, found: 0, missing: 0 }
-const SIDES: Readonly<Record<Side, string>> = { here: 'Warren', there: 'RabbitMQ' }
-/** By the side that a shovel moves messages to. */
-const SOURCES: Readonly<Record<Side, string>> = { here: 'RabbitMQ', there: 'Warren' }
 
 export async function verifyMigration(place: Place): Promise<Result<MigrationProof, string>> {
   const migration = migrationAt(place)
@@ -87,7 +84,11 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
   const { rabbitmq, record } = migration.value
   const carried = await carriedSums(place, record)
   const arrivals = await arrivalsOf(place, rabbitmq, carried)
-  const samples = await soughtSamples(place, carried.sums)
+  // A federation link deletes its queue when it moves, and the messages of a fallback queue arrive in that one.
+  const samples = await soughtSamples(
+    place,
+    carried.sums.filter(({ queue }) => !isFallback(queue) && !isFederationQueue(queue)),
+  )
   const status = await migrationStatus(place)
   if (!status.ok) return status
   const { from, goal, left, queues: rows } = status.value
@@ -114,7 +115,7 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
     unknown: [
       ...carried.missing.map((node) => `messages moved by node ${node}: the node does not respond`),
       ...Object.entries(arrivals.problems).map(
-        ([side, problem]) => `messages moved to ${SIDES[side as Side]}: ${problem}`,
+        ([side, problem]) => `messages moved to ${TITLE_OF[side as Side]}: ${problem}`,
       ),
       // Only a running shovel notices that its last messages were dropped.
       ...rows
@@ -152,7 +153,7 @@ function verifiedQueue(
   const lacks = [here, there].flatMap((sum) => lackOf(sum, arrivals))
   for (const { to, count, confirmed } of lacks)
     missing.push(
-      `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${SIDES[to]} confirmed are not in its publish count`,
+      `queue "${name}" in vhost "${vhost}": ${count} of ${confirmed} messages that ${TITLE_OF[to]} confirmed are not in its publish count`,
     )
   if (content.missing > 0)
     missing.push(
@@ -164,7 +165,7 @@ function verifiedQueue(
   const added = (count: (sum: CarriedSum) => number): number => both.reduce((all, sum) => all + count(sum), 0)
   for (const sum of both.filter((one) => lost(one) > 0))
     missing.push(
-      `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${SOURCES[sum.to]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
+      `queue "${name}" in vhost "${vhost}": ${lost(sum)} messages left the queue on ${TITLE_OF[otherSide(sum.to)]} without being moved or consumed (dropped at the delivery limit, purged, or lost in a restart)`,
     )
   return withFormerNames({
     vhost,

@@ -78,7 +78,8 @@ test('plan names each queue whose clients will notice, and a missing impersonato
     await take(channel, 'polled')
     await channel.assertQueue('wait', WAIT)
     await channel.assertQueue('expiring', { deadLetterExchange: '' })
-    expect(await warnings({})).toEqual({
+    // With a login in the AMQP address, the migration creates no user of its own.
+    expect(await warnings({ amqp: old.url.replace(/\/\/(?:.*@)?/, `//mover:${PASSWORD}@`) })).toEqual({
       'direct reply-to': expect.stringContaining('amq.rabbitmq.reply-to'),
       'temporary queues': expect.stringContaining('only what is published on their own broker'),
       exclusive: expect.stringContaining('exclusive consumer'),

@@ -69,6 +69,8 @@ export const ROUTE_CHANGES: Readonly<Record<string, RouteChange>> = {
   'POST /definitions/:of': IMPORT,
   'POST /all-configuration': IMPORT,
   'PUT /migration': MIGRATION,
+  'POST /migration/rehearsal': MIGRATION,
+  'POST /migration/handover': MIGRATION,
   'DELETE /migration': MIGRATION,
   'PUT /cluster-name': { action: 'change', kind: 'cluster', detail: 'name' },
   'PUT /feature-flags/:name/enable': { action: 'change', kind: 'cluster', detail: 'feature flag' },

@@ -97,6 +97,8 @@ export interface Responses {
   'GET /shovels/:vhost/:name /shovels/vhost/:vhost/:name': api.ShovelJson
   'GET /federation-links*': api.FederationLink[]
   '409 PUT /migration': Output<typeof migration.startStep>
+  '409 POST /migration/rehearsal': Output<typeof migration.rehearseStep>
+  '409 POST /migration/handover': api.ApiError
   '409 DELETE /migration': api.ApiError
   '409 POST /standby/promotion': api.ApiError
   '409 POST /standby/switchover': api.ApiError

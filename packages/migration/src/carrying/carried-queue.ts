@@ -17,7 +17,7 @@ import {
 } from '@warren/operations'
 import { KEEP_PROTOCOL, ON_DEMAND, SPARE_DELIVERIES } from '@warren/shovel'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
-import { keyOf, migrationExchange, UNROUTED } from '../state/migration-exchanges.ts'
+import { isMigrationObject, keyOf, migrationExchange } from '../state/migration-exchanges.ts'
 import type { MigrationRecord, Side } from '../state/migration-record.ts'
 
 export interface CarriedQueue {
@@ -108,7 +108,11 @@ export function lastingQueues(metadata: Metadata): readonly QueueRecord[] {
   return [...metadata.queues()].filter((queue) => {
     const { name, autoDelete, exclusiveOwner } = queue
     return (
-      !autoDelete && exclusiveOwner === undefined && name !== UNROUTED && !roleOf(name).isInternal && !isStream(queue)
+      !autoDelete &&
+      exclusiveOwner === undefined &&
+      !isMigrationObject({ name }) &&
+      !roleOf(name).isInternal &&
+      !isStream(queue)
     )
   })
 }

@@ -6,7 +6,7 @@ import { fail, ok, type QueueName, type Result, type VhostName } from '@warren/k
 import { type AppControl, componentCommand, listShovels, type Place, TRIAL_PREFIX } from '@warren/operations'
 import { SHOVEL } from '@warren/shovel'
 import type { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
-import { keyOf } from '../state/migration-exchanges.ts'
+import { isFederationQueue, keyOf } from '../state/migration-exchanges.ts'
 import { type MigrationRecord, migrationOf, NO_QUORUM } from '../state/migration-record.ts'
 import { BacklogTurns, backlogShares, backlogsOnRabbitmq, backlogsOnWarren } from './backlog-turns.ts'
 import {
@@ -89,6 +89,7 @@ async function directionsOf(
   const { record, consumers } = situation
   const waiting = record.goal === 'there' ? await waitingOnWarren(place, queues, situation) : new Set<string>()
   return queues.map(({ vhost, name }) => {
+    if (record.holdsDownstream === true && isFederationQueue(name)) return { vhost, name, to: record.goal }
     const to = waiting.has(keyOf(vhost, name)) ? 'here' : directionOf(consumers(vhost, name), record.goal)
     return { vhost, name, to }
   })

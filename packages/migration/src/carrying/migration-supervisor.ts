@@ -10,6 +10,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { errorMessage, type Log } from '@warren/kernel'
 import { SUSPENDED_LINKS } from '@warren/model'
 import { Activity, type NodeControl, type Place } from '@warren/operations'
+import { BindingCopier } from '../links/downstream-bindings.ts'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { type MigrationRecord, migrationOf } from '../state/migration-record.ts'
 import { StreamCopier } from '../streams/stream-copier.ts'
@@ -46,6 +47,7 @@ export class MigrationSupervisor {
   readonly #node: NodeControl
   readonly #log: Log
   readonly #streams: StreamCopier
+  readonly #downstream: BindingCopier
   readonly #activity: Activity
   #timer: NodeJS.Timeout | undefined
   #problem: string | undefined
@@ -58,6 +60,7 @@ export class MigrationSupervisor {
     this.#node = node
     this.#log = log.scope('migration')
     this.#streams = new StreamCopier(this.#log)
+    this.#downstream = new BindingCopier(this.#log)
     this.#activity = new Activity(node.scheduler, 'migration')
     this.#schedule(POLL_MS)
   }
@@ -115,6 +118,7 @@ export class MigrationSupervisor {
         ? before
         : { record, turns: new BacklogTurns(), ...blank }
     const supervision = this.#supervision
+    void this.#downstream.poll({ node, app }, record)
     void this.#streams.poll({ node, app }, record, () => !this.#isOver && this.#supervision === supervision)
     return this.#pollWarren({ node, app }, supervision)
   }

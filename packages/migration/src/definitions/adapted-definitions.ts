@@ -21,6 +21,8 @@ import {
   sectionOf,
   withObjects,
 } from '@warren/operations'
+import { UPSTREAM_SET } from '@warren/shovel'
+import { isLink } from '../links/link-broker.ts'
 import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
 import { keyOf, withoutMigrationObjects } from '../state/migration-exchanges.ts'
@@ -47,7 +49,8 @@ const OWN_GLOBALS: ReadonlySet<Json | undefined> = new Set(['cluster_name', 'int
 const PASSING: ReadonlySet<DomainError['kind']> = new Set(['queueLimitReached', 'homeNodeDown', 'diskFull'])
 /** An unused name, with which an object is evaluated as if it were new. */
 const TRIAL = 'warren.migration.trial'
-const PLUGIN_PARAMETER = 'keeps running on RabbitMQ: create it on Warren once its queues have moved'
+const PLUGIN_PARAMETER = 'belongs to a plugin that Warren does not have'
+const LINK_OF_FILE = 'is migrated only from a running RabbitMQ: ctl import_definitions imports it from a file'
 
 export function adaptDefinitions(
   place: Place,
@@ -175,8 +178,14 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
   const { origin = null, ...fields } = item
   const rule = withObjects(item['value'] ?? null)
   if (component === VHOST_LIMITS) return [{ ...item, value: rule }]
+  if (component === UPSTREAM_SET) return [item]
   if (component !== OPERATOR_POLICY || !isJsonObject(rule)) {
-    note(adaption, 'parameter', { ...item, name: `${component} ${name}` }, PLUGIN_PARAMETER)
+    note(
+      adaption,
+      'parameter',
+      { ...item, name: `${component} ${name}` },
+      isLink(item) ? LINK_OF_FILE : PLUGIN_PARAMETER,
+    )
     return []
   }
   const adapted = adaptPolicy(

@@ -15,6 +15,7 @@ import {
   SECTIONS,
   sectionOf,
 } from '@warren/operations'
+import { UPSTREAM, UPSTREAM_SET } from '@warren/shovel'
 import type { RabbitmqOverview } from '../rabbitmq/rabbitmq-api.ts'
 import { hasPlacementTags, isRefusedArgument, isRelease4, isStrictRelease } from '../rabbitmq/release.ts'
 import { keyOf } from '../state/migration-exchanges.ts'
@@ -54,14 +55,25 @@ export function returnedDefinitions(own: JsonObject, { version, exchangeTypes }:
       return [isSubscription(binding) ? returnedSubscription(binding) : binding]
     return skip('binding', { ...binding, name: bindingName(binding) }, 'its source or destination is skipped')
   })
-  for (const policy of sectionOf(own, 'policies')) {
+  const policies = sectionOf(own, 'policies').flatMap((policy) => {
+    if (federationKeysOf(policy) === 'all') return [policy]
     const isMirroring = definitionOf(policy)['ha-mode'] !== undefined
-    skip('policy', policy, isRelease4(version) && isMirroring ? NO_MIRRORS : NOT_COPIED)
-  }
-  for (const parameter of sectionOf(own, 'parameters'))
-    skip('parameter', { ...parameter, name: `${parameter['component']} ${parameter['name']}` }, NOT_COPIED)
+    return skip('policy', policy, isRelease4(version) && isMirroring ? NO_MIRRORS : NOT_COPIED)
+  })
+  const parameters = sectionOf(own, 'parameters').flatMap((parameter) => {
+    if (parameter['component'] === UPSTREAM_SET) return [parameter]
+    return skip('parameter', { ...parameter, name: `${parameter['component']} ${parameter['name']}` }, NOT_COPIED)
+  })
   const same = Object.fromEntries(UNCHANGED.map((section) => [section, sectionOf(own, section)]))
-  return { document: { ...same, queues, exchanges, bindings }, differences }
+  return { document: { ...same, queues, exchanges, bindings, policies, parameters }, differences }
+}
+
+/** How many keys of a policy select federation upstreams. A policy with only such keys returns with its links. */
+export function federationKeysOf(policy: JsonObject): 'all' | 'some' | 'none' {
+  const keys = Object.keys(definitionOf(policy))
+  const count = keys.filter((key) => key.startsWith(UPSTREAM)).length
+  if (count === 0) return 'none'
+  return count === keys.length ? 'all' : 'some'
 }
 
 function returnedQueue(queue: JsonObject, version: string, differences: Difference[]): JsonObject {

@@ -93,6 +93,15 @@ test('the stored offsets of a stream need a plugin, which the error names', asyn
   )
 })
 
+test('RabbitMQ 3.10, which responds with 400 to an unknown path in the vhost /, cannot list stored offsets', async () => {
+  const server = createHttpServer(({ url }, response) => response.writeHead(url?.includes('%2F') ? 400 : 200).end())
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const broker = RabbitmqApi.at(`http://127.0.0.1:${(server.address() as AddressInfo).port}`).value
+
+  expect(await broker.tracking({ vhost: '/', name: 's' })).toEqual({ ok: true, value: undefined })
+})
+
 /** Imports definitions through a redirect with this status, and records the methods that reached its target. */
 async function defineThrough(status: number) {
   const methods: (string | undefined)[] = []

@@ -26,6 +26,8 @@ export interface RabbitmqQueue extends NamedQueue {
   readonly wasPolledEmpty?: boolean
   /** The messages that basic.get has delivered. Absent for a file. */
   readonly fetched?: number
+  /** The queue is exclusive or auto-delete. Absent for a file. */
+  readonly isTemporary?: boolean
 }
 
 /** The state of RabbitMQ, from its API or from a definitions file. */
@@ -42,6 +44,9 @@ export interface RabbitmqConsumer {
   readonly queue: string
   readonly arguments: JsonObject
   readonly isExclusive: boolean
+  readonly user: string
+  /** Empty for a plugin's consumer within RabbitMQ. */
+  readonly host: string
 }
 
 /** An exchange of the delayed-message plugin. Its messages are in no queue. */
@@ -65,12 +70,19 @@ export interface RabbitmqOverview {
   readonly tags: readonly string[]
   /** The port of the plain AMQP listener, if there is one. */
   readonly amqpPort: number | undefined
+  /** The ports of the AMQP listeners, with and without TLS. */
+  readonly amqpPorts: readonly number[]
+  /** The hosts in the names of the nodes. */
+  readonly nodeHosts: readonly string[]
   /** The protocols of all listeners, such as `mqtt/ssl`. */
   readonly listeners: readonly string[]
   readonly streamPorts: StreamPorts
   /** Includes the types of plugins. Undefined if RabbitMQ does not report them. */
   readonly exchangeTypes: readonly string[] | undefined
 }
+
+/** RabbitMQ updates its statistics every five seconds. */
+export const STATISTICS_MS = 6_000
 
 const NOT_FOUND = 'HTTP API not found: enable the plugin rabbitmq_management'
 const NO_STREAM_API = 'run rabbitmq-plugins enable rabbitmq_stream_management on RabbitMQ'
@@ -79,7 +91,7 @@ const ANSWER_MS = 30_000
 const ANSWER_BYTES_MAX = 256 * 1024 ** 2
 const GET_COUNTERS = ['get', 'get_no_ack', 'get_empty']
 const QUEUE_COLUMNS = [
-  'vhost,name,type,messages,message_bytes,arguments,effective_policy_definition,message_stats.publish_details.rate',
+  'vhost,name,type,exclusive,auto_delete,messages,message_bytes,arguments,effective_policy_definition,message_stats.publish_details.rate',
   ...GET_COUNTERS.map((counter) => `message_stats.${counter}`),
 ].join(',')
 const NOT_RABBITMQ = "the response is not from RabbitMQ's HTTP API"
@@ -137,6 +149,10 @@ export class RabbitmqApi {
       tags,
       listeners: objects(listeners).map(({ protocol }) => String(protocol)),
       amqpPort: portOf('amqp'),
+      amqpPorts: objects(listeners)
+        .filter(({ protocol }) => protocol === 'amqp' || protocol === 'amqp/ssl')
+        .map(({ port }) => Number(port)),
+      nodeHosts: [...new Set(objects(listeners).flatMap(({ node }) => String(node).split('@')[1] ?? []))],
       streamPorts: { plain: portOf('stream'), tls: portOf('stream/ssl') },
       exchangeTypes: Array.isArray(types) ? objects(types).map(({ name }) => String(name)) : undefined,
     })
@@ -155,9 +171,29 @@ export class RabbitmqApi {
   }
 
   /** A queue is deleted only if it is empty. */
-  remove(kind: 'queues' | 'exchanges', { vhost, name }: NamedQueue): Promise<Result<unknown, string>> {
-    const path = [vhost, name].map(encodeURIComponent).join('/')
-    return this.#ask(`/${kind}/${path}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
+  remove(kind: 'queues' | 'exchanges' | 'policies', { vhost, name }: NamedQueue): Promise<Result<unknown, string>> {
+    return this.#ask(`${pathOf(kind, vhost, name)}${kind === 'queues' ? '?if-empty=true' : ''}`, { method: 'DELETE' })
+  }
+
+  /** Sends a request to the path with these segments. The result is undefined if the object or route does not exist. */
+  async request(
+    method: 'GET' | 'PUT' | 'POST' | 'DELETE',
+    segments: readonly string[],
+    body?: JsonObject,
+  ): Promise<Result<Json | undefined, string>> {
+    const answer = await this.#ask(pathOf(...segments), { method, ...(body && { body: stringifyJson(body) }) })
+    return answer.status === 404 ? ok(undefined) : answer
+  }
+
+  /** The objects at the path with these segments, or undefined if the path does not exist. */
+  async objectsAt(...segments: readonly string[]): Promise<Result<readonly JsonObject[] | undefined, string>> {
+    const answer = await this.request('GET', segments)
+    return answer.ok ? ok(answer.value === undefined ? undefined : objects(answer.value)) : answer
+  }
+
+  /** A node that cannot be asked may have an alarm too. */
+  async mayHaveAlarm(): Promise<boolean> {
+    return !(await this.#ask('/health/checks/alarms')).ok
   }
 
   /** The counts are up to five seconds old. */
@@ -166,7 +202,8 @@ export class RabbitmqApi {
   }
 
   consumers(): Promise<Result<readonly RabbitmqConsumer[], string>> {
-    const path = '/consumers?columns=queue.name,queue.vhost,arguments,exclusive'
+    const path =
+      '/consumers?columns=queue.name,queue.vhost,arguments,exclusive,channel_details.user,channel_details.peer_host'
     return this.#list(path, (consumers) => consumers.flatMap((consumer) => readConsumer(consumer) ?? []))
   }
 
@@ -193,8 +230,9 @@ export class RabbitmqApi {
 
   /** Undefined if this release cannot list them: its plugin answers, but lacks the route. */
   async tracking({ vhost, name }: NamedQueue): Promise<Result<RabbitmqTracking | undefined, string>> {
-    const answer = await this.#ask(`/stream/${[vhost, name].map(encodeURIComponent).join('/')}/tracking`)
-    const plugin = answer.status === 404 ? await this.#ask('/stream/publishers') : undefined
+    const answer = await this.#ask(pathOf('stream', vhost, name, 'tracking'))
+    // An unknown path goes to RabbitMQ's file server, which responds with 400 if it contains an encoded slash.
+    const plugin = answer.status === 404 || answer.status === 400 ? await this.#ask('/stream/publishers') : undefined
     if (plugin?.ok === true) return ok(undefined)
     if (!answer.ok)
       return fail(
@@ -239,7 +277,7 @@ export class RabbitmqApi {
     return this.#list('/connections?columns=user,peer_host,vhost,client_properties.connection_name', (connections) =>
       connections.map(({ user, peer_host: host, vhost, client_properties: properties }) => ({
         user: String(user),
-        host: typeof host === 'string' && host !== 'unknown' ? host : '',
+        host: hostOf(host),
         vhost: String(vhost),
         name: isJsonObject(properties) ? String(properties['connection_name'] ?? '') : '',
       })),
@@ -299,14 +337,30 @@ function readQueue(queue: JsonObject): RabbitmqQueue {
     fetched: numberIn(queue, 'message_stats', 'get') + numberIn(queue, 'message_stats', 'get_no_ack'),
     isCounted: typeof queue['messages'] === 'number',
     published: numberIn(queue, 'message_stats', 'publish_details', 'rate'),
+    isTemporary: queue['exclusive'] === true || queue['auto_delete'] === true,
     isMirrored: isJsonObject(policy) && policy['ha-mode'] !== undefined,
   }
 }
 
-function readConsumer({ queue, arguments: given, exclusive }: JsonObject): RabbitmqConsumer | undefined {
+function readConsumer({
+  queue,
+  arguments: given,
+  exclusive,
+  channel_details: channel,
+}: JsonObject): RabbitmqConsumer | undefined {
   if (!isJsonObject(queue)) return undefined
   const { vhost, name } = namesOf(queue)
-  return { vhost, queue: name, isExclusive: exclusive === true, arguments: isJsonObject(given) ? given : {} }
+  const { user = '', peer_host: host } = isJsonObject(channel) ? channel : {}
+  const client = { user: String(user), host: hostOf(host) }
+  return { vhost, queue: name, isExclusive: exclusive === true, arguments: isJsonObject(given) ? given : {}, ...client }
+}
+
+function hostOf(host: Json | undefined): string {
+  return typeof host === 'string' && host !== 'unknown' ? host : ''
+}
+
+function pathOf(...segments: readonly string[]): string {
+  return `/${segments.map(encodeURIComponent).join('/')}`
 }
 
 function namesOf({ vhost, name }: JsonObject): NamedQueue {

@@ -1,6 +1,6 @@
 /** The migration in progress, stored as a runtime parameter so that any node can continue it. There is at most one. */
 import type { Json, Metadata } from '@warren/model'
-import { type AppControl, isJsonObject } from '@warren/operations'
+import { type AppControl, isJsonObject, type JsonObject } from '@warren/operations'
 
 /** `here` is Warren, `there` is RabbitMQ. */
 export type Side = 'here' | 'there'
@@ -21,6 +21,15 @@ export function directionOf(goal: Side): Direction {
   return { target: BROKER_OF[goal], goal }
 }
 
+export function otherSide(side: Side): Side {
+  return side === 'here' ? 'there' : 'here'
+}
+
+/** The name of each side in texts. */
+export const TITLE_OF = { here: 'Warren', there: 'RabbitMQ' } as const
+/** The step of `ctl migrate` that migrates to each side. */
+export const STEP_TO = { here: 'start', there: 'back' } as const
+
 export const NO_MIGRATION = 'no migration is in progress'
 export const NO_QUORUM = 'the cluster cannot accept metadata changes right now'
 
@@ -30,6 +39,15 @@ export type QueueRule = { readonly pattern: string; readonly isExcluded: boolean
 /** `auto` inspects RabbitMQ's messages if it has AMQP 1.0 clients or persistent MQTT 5.0 sessions. */
 export const AMQP10_CHOICES = ['auto', 'always', 'never'] as const
 export type Amqp10Choice = (typeof AMQP10_CHOICES)[number]
+
+/** A dynamic shovel or a federation upstream, with the value of its parameter on each broker. */
+export type MigratedLink = Readonly<Record<Side, JsonObject>> & {
+  readonly component: string
+  readonly vhost: string
+  readonly name: string
+  /** `both` if the link reads from its own broker. Otherwise the broker on which it runs, until a handover completes. */
+  readonly runsOn: Side | 'both'
+}
 
 export type MigrationRecord = {
   /** Address of RabbitMQ's HTTP API, with credentials. */
@@ -47,6 +65,11 @@ export type MigrationRecord = {
   /** The streams that are copied to Warren, and the ports of RabbitMQ's stream listeners. */
   readonly streams?: readonly { readonly vhost: string; readonly name: string }[]
   readonly streamPorts?: StreamPorts
+  readonly links?: readonly MigratedLink[]
+  /** The queues of downstream brokers' federation links keep their messages on the destination broker. */
+  readonly holdsDownstream?: boolean
+  /** The credentials in `api` and `amqp` are those of a user that the migration has created. */
+  readonly hasOwnUser?: boolean
 }
 
 export type StreamPorts = { readonly plain?: number | undefined; readonly tls?: number | undefined }

@@ -1,7 +1,9 @@
 /** Visits the streams of a migration in turn, to copy them or to report how far they are. */
-import { errorMessage, type QueueName, type VhostName } from '@warren/kernel'
+import { errorMessage, fail, type QueueName, type VhostName } from '@warren/kernel'
+import { isStream, type Metadata, roleOf } from '@warren/model'
 import type { Place } from '@warren/operations'
 import { type BrokerAddress, parseBrokerAddress } from '@warren/shovel'
+import type { ClientWarning } from '../client-warnings.ts'
 import type { RabbitmqApi, RabbitmqQueue } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { MigrationRecord } from '../state/migration-record.ts'
@@ -55,15 +57,28 @@ function failed({ vhost, name }: NamedQueue, problem: string): MigratedStream {
   return { vhost, name, copied: 0, remaining: 0, pending_offsets: [], problem }
 }
 
-export async function streamWarnings(record: MigrationRecord, rabbitmq: RabbitmqApi) {
-  const [first] = copiedStreams(record)
-  const tracking = first && (await rabbitmq.tracking(first))
-  const copied = tracking?.ok === true && tracking.value === undefined ? COPIED_WITHOUT_OFFSETS : COPIED
-  const offsetsProblem = tracking?.ok === false ? ` The migration cannot finish: Warren ${tracking.error}.` : ''
-  const isReachable = streamAddresses(record, '/').length > 0
-  const whenCopying = isReachable ? `${copied}${offsetsProblem}` : `cannot be copied. ${NO_STREAM_LISTENER}.`
-  const means = record.goal === 'there' ? NOT_RETURNED : whenCopying
-  return (record.streams ?? []).map(({ vhost, name }) => ({ kind: 'stream', vhost, name, means }))
+/** What the clients of each stream will notice, and why the streams cannot be copied, if so. */
+export async function planStreams(
+  { app }: Place,
+  record: MigrationRecord,
+  rabbitmq: RabbitmqApi,
+): Promise<{ readonly warnings: readonly ClientWarning[]; readonly obstacles: readonly string[] }> {
+  const warn = (streams: readonly NamedQueue[], means: string): readonly ClientWarning[] =>
+    streams.map(({ vhost, name }) => ({ kind: 'stream', vhost, name, means }))
+  if (record.goal === 'there') return { warnings: warn(streamsOnWarren(app.metadata), NOT_RETURNED), obstacles: [] }
+  const streams = copiedStreams(record)
+  const [first] = streams
+  if (first === undefined) return { warnings: [], obstacles: [] }
+  const tracking = streamAddresses(record, '/').length > 0 ? await rabbitmq.tracking(first) : fail(NO_STREAM_LISTENER)
+  if (tracking.ok)
+    return { warnings: warn(streams, tracking.value === undefined ? COPIED_WITHOUT_OFFSETS : COPIED), obstacles: [] }
+  const others = streams.length === 1 ? '' : ` and ${streams.length - 1} more`
+  const subject = `stream "${first.name}" in vhost "${first.vhost}"${others}`
+  return { warnings: [], obstacles: [`${subject} cannot be copied (--exclude skips a stream): ${tracking.error}`] }
+}
+
+export function streamsOnWarren(metadata: Metadata): readonly NamedQueue[] {
+  return [...metadata.queues()].filter((queue) => isStream(queue) && !roleOf(queue.name).isInternal)
 }
 
 /** Never rejects: each stream has its own `problem`. */

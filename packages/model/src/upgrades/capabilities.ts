@@ -17,6 +17,10 @@ const CAPABILITIES = {
     flag: WARREN_0_9,
     without: "An import does not store the remote shovels and upstreams of another cluster's export.",
   },
+  migratesLinks: {
+    flag: WARREN_0_9,
+    without: 'A migration refuses shovels and federation links, and creates no user of its own on RabbitMQ.',
+  },
 } as const satisfies Record<string, CapabilityRow>
 
 export type Capability = keyof typeof CAPABILITIES

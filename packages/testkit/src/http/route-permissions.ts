@@ -273,6 +273,8 @@ const BY_TAG: readonly Row[] = [
     true,
     `GET PUT DELETE /migration
     POST /migration/plan
+    POST /migration/rehearsal
+    POST /migration/handover
     DELETE /mqtt/sessions/:vhost/:name
     GET /mqtt/retained
     GET /mqtt/retained/:vhost

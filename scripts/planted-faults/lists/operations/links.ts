@@ -9,6 +9,7 @@ const CONNECTION = 'packages/shovel/src/client/client-connection.test.ts'
 const BACKLOG = 'packages/shovel/src/backlog'
 const BACKLOG_TEST = 'packages/shovel/src/shovels/backlog.test.ts'
 const IMPORTED_LINKS = 'packages/operations/src/definitions/imported-links'
+const MIGRATED_LINKS = 'test/conformance/links/migration-links.test.ts'
 const INSPECTION = 'packages/shovel/src/amqp10/inspecting-source.test.ts'
 
 export const LINK_FAULTS: readonly PlantedFault[] = [
@@ -81,6 +82,16 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   }),
   ...faultsIn('links', 'packages/migration/src/verifying/carried-sums.ts', AMQP10, {
     'forgets-stored-losses': ['{ vanished: count }', '{ vanished: 0 * count }'],
+  }),
+  ...faultsIn('links', 'packages/migration/src/migrate.ts', MIGRATED_LINKS, {
+    'starts-no-copy-of-a-local-link': ["runsOn === 'both') ?? []", "runsOn === 'here') ?? []", 'HANDOVER-1'],
+  }),
+  ...faultsIn('links', 'packages/migration/src/links/link-handover.ts', MIGRATED_LINKS, {
+    'hands-over-without-a-copy': ['startLinks(place, target, [link])', 'startLinks(place, target, [])', 'HANDOVER-2'],
+    'deletes-the-backlog-of-an-upstream': ['await drain(handover, link)', 'await null', 'HANDOVER-3'],
+  }),
+  ...faultsIn('links', 'packages/migration/src/links/downstream-bindings.ts', MIGRATED_LINKS, {
+    'starves-a-downstream-broker': ['...ofLink.map(', '...ofLink.slice(0, 0).map(', 'HANDOVER-4'],
   }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished', 'VERIFY-3'],

@@ -2,7 +2,7 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { UserName } from '@warren/kernel'
 import { startMigration } from '@warren/migration'
-import type { Command } from '@warren/model'
+import { type Command, FEATURE_FLAG_NAMES } from '@warren/model'
 import { afterEach, expect, test, vi } from 'vitest'
 import { declareQueue, foundCluster } from '../../../test-support/fake-cluster.ts'
 import { FakeNode, run } from '../../../test-support/fake-node.ts'
@@ -28,7 +28,7 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close()
 })
 
-/** Answers as RabbitMQ does; returns its address and notes what it was told. */
+/** Answers as a RabbitMQ that accepts only the user `mover`, as one with only LDAP would; returns its address and notes what it was told. */
 async function rabbitmq(definitions: object, more: Answers = {}, told: string[] = []): Promise<string> {
   const answers: Answers = {
     '/api/whoami': { name: 'mover', tags: ['administrator'] },
@@ -47,6 +47,7 @@ async function rabbitmq(definitions: object, more: Answers = {}, told: string[] 
     // Not before: tests read `bodies` once they have their reply.
     request.on('end', () => {
       if (!isKnown) response.writeHead(401).end('{"error":"not_authorised","reason":"Login failed"}')
+      else if (answers[path] === 404) response.writeHead(404).end()
       else if (answers[path] !== 400) response.end(JSON.stringify(answers[path] ?? null))
       else
         response
@@ -60,9 +61,9 @@ async function rabbitmq(definitions: object, more: Answers = {}, told: string[] 
 }
 
 /** Whose shovels get in everywhere: the one that tries it is gone at once. */
-function cluster(): FakeNode {
+function cluster(featureFlags = FEATURE_FLAG_NAMES): FakeNode {
   const node = new FakeNode()
-  foundCluster(node, { members: ['a'] })
+  foundCluster(node, { members: ['a'], featureFlags })
   node.facts = { diskFreeBytes: 1e12 }
   const { running } = node
   const propose = running.propose.bind(running)
@@ -187,7 +188,7 @@ test('missing rights and names that are here with other arguments stand in the w
     ],
   })
   const before = node.running.metadata.hash()
-  const { reply } = await run(node, 'migrate', ['start', address])
+  const { reply } = await run(node, 'migrate', ['start', address], { options: { amqp: 'amqp://mover:p@127.0.0.1' } })
   expect(reply).toMatchObject({
     value: {
       queues: 0,
@@ -226,14 +227,16 @@ test('what has no like here is left out and named; the rest is made, and carried
     { '/api/consumers': [{ queue: { vhost: '/', name: 'busy' }, arguments: {} }] },
     told,
   )
-  const { reply } = await run(node, 'migrate', ['start', address])
+  const refused = await run(node, 'migrate', ['start', address])
+  const noListener = expect.stringMatching(/^stream "log" .* cannot be copied .* RabbitMQ has no stream listener/)
+  expect(refused.reply).toMatchObject({ value: { queues: 0, plan: { obstacles: [noListener] } } })
+  const { reply } = await run(node, 'migrate', ['start', address], { options: { exclude: '^log$' } })
   const differences = [
     { kind: 'exchange', name: 'odd', isLeftOut: true },
     { kind: 'binding', name: 'odd to idle', isLeftOut: true },
     { kind: 'policy', name: 'ha', isLeftOut: false },
   ]
-  expect(reply).toMatchObject({ kind: 'ok', value: { queues: 3, plan: { obstacles: [], differences } } })
-  expect(JSON.stringify(reply)).toContain('cannot be copied. RabbitMQ has no stream listener')
+  expect(reply).toMatchObject({ kind: 'ok', value: { queues: 2, plan: { obstacles: [], differences } } })
   expect(shovels(node)).not.toHaveProperty('migrate-log')
   const { metadata } = node.running
   expect(metadata.user('app' as UserName)).toBeDefined()
@@ -245,10 +248,32 @@ test('what has no like here is left out and named; the rest is made, and carried
     'migrate-idle': { 'src-uri': [there], 'dest-uri': 'amqp:///%2F', 'dest-exchange': 'migrate-to-idle' },
     'migrate-busy': { 'src-uri': 'amqp:///%2F', 'dest-uri': [there], 'dest-exchange': 'migrate-to-busy' },
   })
-  expect(told).toEqual(['POST /api/definitions'])
+  const ownUser = ['PUT', 'DELETE'].map((method) => expect.stringContaining(`${method} /api/users/warren-migration-`))
+  expect(told, 'a user that cannot log in is deleted').toEqual([...ownUser, 'POST /api/definitions'])
   const before = shovels(node)
-  expect((await run(node, 'migrate', ['start'])).reply).toMatchObject({ kind: 'ok', value: { queues: 3 } })
+  expect((await run(node, 'migrate', ['start'])).reply).toMatchObject({ kind: 'ok', value: { queues: 2 } })
   expect(shovels(node)).toEqual(before)
+})
+
+test.each([
+  ['its management plugin', { '/api/shovels': [{ name: 'archive', type: 'static', state: 'running' }] }],
+  [
+    'its connection',
+    { '/api/shovels': 404, '/api/connections': [{ client_properties: { connection_name: 'Shovel archive' } }] },
+  ],
+])('a static shovel that RabbitMQ shows through %s is an obstacle', async (_way, answers) => {
+  const { reply } = await run(cluster(), 'migrate', ['plan', await rabbitmq({}, answers)])
+  expect(reply.value.plan.obstacles).toEqual([expect.stringContaining('static shovel "archive" runs only on RabbitMQ')])
+})
+
+test('before all nodes are upgraded, a link is an obstacle, and no user is created', async () => {
+  const node = cluster(FEATURE_FLAG_NAMES.filter((name) => name !== 'warren_0.9.0'))
+  const parameters = [{ component: 'federation-upstream', vhost: '/', name: 'up', value: { uri: 'amqp://' } }]
+  const { reply } = await run(node, 'migrate', ['start', await rabbitmq({ parameters })])
+  expect(reply.value.plan.obstacles).toEqual([expect.stringContaining('enable_feature_flag warren_0.9.0')])
+  const told: string[] = []
+  await run(node, 'migrate', ['start', await rabbitmq({}, {}, told)])
+  expect(told).toEqual(['POST /api/definitions'])
 })
 
 test('a repeated start keeps --restart-ttl', async () => {
@@ -321,7 +346,7 @@ test('RabbitMQ 4 is given back what it takes, with the types of queues; the rest
   const { reply } = await run(node, 'migrate', ['back', address])
   expect(reply).toMatchObject({ value: { queues: 2, plan: { obstacles: [], differences } } })
   const classic = { arguments: { 'x-queue-type': 'classic' } }
-  expect(JSON.parse(bodies.join(''))).toMatchObject({
+  expect(JSON.parse(bodies.at(-1) ?? '')).toMatchObject({
     queues: ['new', 'migrate-unrouted'].map((name) => ({ name, ...classic })),
     exchanges: Array.from({ length: 3 }, () => ({ type: 'fanout' })),
   })
@@ -394,7 +419,9 @@ test('a migration ends only once the other side is empty, unless it is forced', 
   expect((await run(node, 'migrate', ['finish'])).reply).toMatchObject({ text: expect.stringContaining('--force') })
   const forced = await run(node, 'migrate', ['finish'], { options: { force: true } })
   expect(forced.reply).toMatchObject({ kind: 'ok', value: { queues: 1 } })
-  expect([...node.running.metadata.parameters()]).toEqual([])
+  expect([...node.running.metadata.parameters()]).toMatchObject([
+    { component: 'retired-broker', name: '127.0.0.1:5672' },
+  ])
   expect([...node.running.metadata.exchanges('/' as never)].filter(({ name }) => name.startsWith('migrate'))).toEqual(
     [],
   )

@@ -1,6 +1,15 @@
 /** migrate: moves definitions and messages from RabbitMQ to Warren step by step, and back. */
 
-import { AMQP10_CHOICES, finishStep, planStep, startStep, statusStep, verifyStep } from '@warren/migration'
+import {
+  AMQP10_CHOICES,
+  finishStep,
+  handoverStep,
+  planStep,
+  rehearseStep,
+  startStep,
+  statusStep,
+  verifyStep,
+} from '@warren/migration'
 import { isJsonObject, type Outcome, parseDefinitionsText, recordedKind, runAction } from '@warren/operations'
 import type { ControlReply, Json } from '@warren/rpc'
 import { accepted, runRecordingRefusal } from '../../adapter/action-command.ts'
@@ -34,6 +43,12 @@ const MOVE_OPTIONS = ['amqp', 'amqp10', 'exclude', 'include', 'restart-ttl']
 const FINISH_OPTIONS = ['force', 'ignore-uncounted-delayed']
 const STEPS: Readonly<Record<string, Step>> = {
   plan: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => move(context, planStep, 'warren') },
+  rehearse: {
+    takesAddress: true,
+    options: MOVE_OPTIONS,
+    run: (context) =>
+      runAction(context, rehearseStep, { ...moveInput(context), address: context.request.arguments[1] ?? '' }),
+  },
   start: { takesAddress: true, options: MOVE_OPTIONS, run: (context) => move(context, startStep, 'warren') },
   back: {
     takesAddress: true,
@@ -41,6 +56,7 @@ const STEPS: Readonly<Record<string, Step>> = {
     run: (context) => move(context, flagOption(context.request, 'dry-run') ? planStep : startStep, 'rabbitmq'),
   },
   status: { takesAddress: false, options: [], run: (context) => runAction(context, statusStep, {}) },
+  handover: { takesAddress: false, options: [], run: (context) => runAction(context, handoverStep, {}) },
   verify: { takesAddress: false, options: [], run: (context) => runAction(context, verifyStep, {}) },
   finish: {
     takesAddress: false,
@@ -85,7 +101,7 @@ async function migrate(context: AppContext): Promise<ControlReply> {
 
 /** The steps plan, status and verify only read, so their failures get no entry in the history. */
 function isChange({ request }: AppContext): boolean {
-  return ['start', 'back', 'finish'].includes(request.arguments[0] ?? '')
+  return ['rehearse', 'start', 'back', 'handover', 'finish'].includes(request.arguments[0] ?? '')
 }
 
 /** A step whose plan has obstacles is refused, although it returns the plan instead of an error. */
@@ -101,17 +117,12 @@ async function takeFile(context: AppContext, step: typeof planStep): Promise<Out
 }
 
 function move(context: AppContext, step: typeof planStep, target: 'warren' | 'rabbitmq'): Promise<Outcome<Json>> {
-  const { request } = context
+  return runAction(context, step, { ...moveInput(context), address: context.request.arguments[1], target })
+}
+
+function moveInput({ request }: AppContext) {
   const [amqp, exclude, include] = ['amqp', 'exclude', 'include'].map((name) => textOption(request, name))
   const amqp10 = AMQP10_CHOICES.find((choice) => choice === textOption(request, 'amqp10'))
   const restart_ttl = flagOption(request, 'restart-ttl') || undefined
-  return runAction(context, step, {
-    address: request.arguments[1],
-    target,
-    amqp,
-    amqp10,
-    exclude,
-    include,
-    restart_ttl,
-  })
+  return { amqp, amqp10, exclude, include, restart_ttl }
 }

@@ -1,6 +1,6 @@
 import { CachedPermissions } from '@warren/auth'
 import { expect, test } from 'vitest'
-import { warrenAccessObstacles } from './migration-plan.ts'
+import { warrenAccessObstacles } from './access-obstacles.ts'
 
 const METADATA = { vhost: () => ({}), queue: () => undefined }
 const QUEUES = Array.from({ length: 2_000 }, (_, index) => ({ vhost: '/', name: `q${index}` }))

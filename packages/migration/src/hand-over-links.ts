@@ -1,0 +1,88 @@
+/** The step `handover` of a migration. It can be repeated. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fail, ok, type Result } from '@warren/kernel'
+import type { Place } from '@warren/operations'
+import { setShovels } from './carrying/migration-shovels.ts'
+import { downstreamQueues } from './links/downstream-bindings.ts'
+import { linkBrokers, linkKey, linkTitle } from './links/link-broker.ts'
+import { handOverLink } from './links/link-handover.ts'
+import { startMigration } from './migrate.ts'
+import { clientsOfSource, migrationAt, someOf } from './migration-status.ts'
+import { STATISTICS_MS } from './rabbitmq/rabbitmq-api.ts'
+import {
+  type Direction,
+  directionOf,
+  migrationOf,
+  NO_MIGRATION,
+  NO_QUORUM,
+  storeMigration,
+} from './state/migration-record.ts'
+import type { MigrationRequest } from './state/migration-request.ts'
+
+type HandedOver = Direction & {
+  /** The shovels and upstreams that this step has moved. */
+  readonly handed_over: readonly string[]
+  /** The next step for the federation links of downstream brokers; null if there are none. */
+  readonly downstream: string | null
+}
+
+/** Each link's handover keeps a connection to the other broker open. */
+const HANDOVERS_AT_ONCE = 16
+
+/**
+ * Moves the links that read from other brokers. Once only federation links are connected to the source broker, it also
+ * keeps the messages for downstream brokers on the destination, because a downstream RabbitMQ deletes its queue with
+ * all messages when its upstream is changed.
+ */
+export async function handOverLinks(
+  place: Place,
+  caller: Pick<MigrationRequest, 'user' | 'refusalOf' | 'refusalOfResult'>,
+): Promise<Result<HandedOver, string>> {
+  const { app } = place
+  const goal = migrationOf(app.metadata)?.goal
+  if (goal === undefined) return fail(NO_MIGRATION)
+  // The links need the bindings and policies that were added since the last step.
+  const started = await startMigration(place, { ...caller, api: undefined, amqp: [], goal })
+  if (!started.ok) return started
+  const { obstacles, cluster } = started.value.plan
+  if (obstacles.length > 0) return fail(['no link was handed over:', ...obstacles].join('\n'))
+  const migration = migrationAt(place)
+  if (!migration.ok) return migration
+  const { record, rabbitmq } = migration.value
+  // A link's connections stay in RabbitMQ's list for some seconds after its handover.
+  const clients = await clientsOfSource(place, rabbitmq, record)
+  if (!clients.ok) return clients
+
+  const brokers = linkBrokers(place, rabbitmq, goal)
+  const handover = { ...brokers, place, sourceClusterName: goal === 'here' ? cluster : app.metadata.clusterName }
+  const pending = record.links?.filter(({ runsOn }) => runsOn === brokers.source.side) ?? []
+  const results: Result<void, string>[] = []
+  for (let at = 0; at < pending.length; at += HANDOVERS_AT_ONCE) {
+    const batch = pending.slice(at, at + HANDOVERS_AT_ONCE)
+    results.push(...(await Promise.all(batch.map((link) => handOverLink(handover, link)))))
+  }
+  const moved = pending.filter((_link, at) => results[at]?.ok)
+  const failures = results.flatMap((result) => (result.ok ? [] : result.error))
+
+  const others = Object.keys(clients.value).filter((client) => !client.startsWith('Federation link '))
+  const hasDownstream = downstreamQueues(app.metadata).length > 0
+  const holdsDownstream = hasDownstream && others.length === 0 && failures.length === 0
+  const current = migrationOf(app.metadata)
+  if (current?.goal !== goal) return fail('the migration has ended or changed its direction during the handover')
+  const keys = new Set(moved.map(linkKey))
+  const links = current.links?.map((link) => (keys.has(linkKey(link)) ? { ...link, runsOn: goal } : link)) ?? []
+  const next = { ...current, links, holdsDownstream }
+  if (!(await storeMigration(app, next)).ok) return fail(`${NO_QUORUM}; run handover again`)
+  const turned = await setShovels(place, { record: next, rabbitmq }, downstreamQueues(app.metadata))
+  if (!turned.ok) return turned
+  // The next status must count the last messages that were moved to RabbitMQ.
+  if (holdsDownstream && current.holdsDownstream !== true) await sleep(STATISTICS_MS)
+  if (failures.length > 0) return fail([...failures, 'fix that, and run handover again'].join('\n'))
+
+  const { source, target } = brokers
+  const downstream = holdsDownstream
+    ? `Messages for downstream brokers now wait on ${target.title}. Point each one's upstream at ${target.title} when ctl migrate status says so.`
+    : `Do not change the upstreams of downstream brokers yet. Run handover again when these clients have left ${source.title}: ${someOf(others)}`
+  return ok({ ...directionOf(goal), handed_over: moved.map(linkTitle), downstream: hasDownstream ? downstream : null })
+}

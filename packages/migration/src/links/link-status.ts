@@ -1,0 +1,103 @@
+/** Where each link of a migration runs, and which links keep the migration from finishing. */
+import { isDeepStrictEqual } from 'node:util'
+import { ok, type Result } from '@warren/kernel'
+import type { Place } from '@warren/operations'
+import { SHOVEL } from '@warren/shovel'
+import type { ListedConnection, RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
+import { isFederationQueue, type NamedQueue } from '../state/migration-exchanges.ts'
+import {
+  BROKER_OF,
+  type BrokerName,
+  type MigratedLink,
+  type MigrationRecord,
+  otherSide,
+  type Side,
+  STEP_TO,
+  TITLE_OF,
+} from '../state/migration-record.ts'
+import { linkBrokers, linkKey, linkProblems, linkTitle } from './link-broker.ts'
+
+export type LinkProgress = NamedQueue & {
+  /** `shovel` or `federation-upstream`. */
+  readonly component: string
+  /** A link that reads from its own broker runs on both until the migration is finished. */
+  readonly runs_on: BrokerName | 'both'
+  /** Why the link does not run on the destination broker although it should; otherwise null. */
+  readonly problem: string | null
+}
+
+/** The consumers and messages of a queue on each broker. */
+type QueueState = NamedQueue &
+  Readonly<Record<`${'consumers' | 'messages'}_on_${BrokerName}`, number>> & { readonly to: string | null }
+
+export function linkRow({ component, vhost, name, runsOn }: Omit<MigratedLink, Side>): Omit<LinkProgress, 'problem'> {
+  return { component, vhost, name, runs_on: runsOn === 'both' ? runsOn : BROKER_OF[runsOn] }
+}
+
+export async function linkProgress(
+  place: Place,
+  rabbitmq: RabbitmqApi,
+  { goal, links = [] }: MigrationRecord,
+): Promise<Result<readonly LinkProgress[], string>> {
+  const { source, target } = linkBrokers(place, rabbitmq, goal)
+  const problems = await linkProblems(place.app.metadata, target, links)
+  if (!problems.ok) return problems
+  const [sourceLinks, targetLinks] = [await source.list(), await target.list()]
+  if (!sourceLinks.ok) return sourceLinks
+  if (!targetLinks.ok) return targetLinks
+  const [onSource, onTarget] = [new Set(sourceLinks.value.map(linkKey)), new Set(targetLinks.value.map(linkKey))]
+  const again = `run ${STEP_TO[goal]} again`
+  const known = links.flatMap((link) => {
+    const key = linkKey(link)
+    const isPending = link.runsOn === source.side || (link.runsOn === goal && onSource.has(key))
+    if (isPending) return { ...linkRow({ ...link, runsOn: source.side }), problem: null }
+    // The operator may delete a link for good, from both brokers.
+    if (!onSource.has(key) && !onTarget.has(key)) return []
+    return { ...linkRow(link), problem: onTarget.has(key) ? (problems.value.get(key) ?? null) : again }
+  })
+  const saved = new Set(links.map(linkKey))
+  const added = sourceLinks.value.filter((link) => !saved.has(linkKey(link)))
+  const problem = `it is new, so ${again}`
+  return ok([...known, ...added.map((link) => ({ ...linkRow({ ...link, runsOn: source.side }), problem }))])
+}
+
+/** One sentence for each link of the source broker, or of a downstream broker, that has not reached the destination. */
+export function remainingLinks(
+  { goal, holdsDownstream }: MigrationRecord,
+  links: readonly LinkProgress[],
+  queues: readonly QueueState[],
+): readonly string[] {
+  const from = otherSide(goal)
+  const [source, target] = [TITLE_OF[from], TITLE_OF[goal]]
+  const own = links.flatMap((link) => {
+    if (link.problem !== null) return `${linkTitle(link)} does not run on ${target}: ${link.problem}`
+    return link.runs_on === BROKER_OF[from] ? `${linkTitle(link)} is not handed over yet: ${HANDOVER}` : []
+  })
+  const downstream = queues.flatMap((queue) => {
+    if (!isFederationQueue(queue.name) || queue.to === null) return []
+    const subject = `the downstream link of queue "${queue.name}" in vhost "${queue.vhost}"`
+    if (queue[`consumers_on_${BROKER_OF[from]}`] === 0) {
+      const advice = `point its broker at ${target}, or exclude the queue if the link no longer exists`
+      return queue[`consumers_on_${BROKER_OF[goal]}`] > 0 ? [] : `${subject} is not connected: ${advice}`
+    }
+    if (holdsDownstream !== true) return `${subject} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
+    if (queue[`messages_on_${BROKER_OF[from]}`] > 0) return `${subject} is receiving its last messages from ${source}`
+    return `${subject} can move now: change the address of its upstream to ${target}`
+  })
+  return [...own, ...downstream]
+}
+
+const HANDOVER = 'run ctl migrate handover when the clients have moved'
+
+/** Whether the connection to the source broker is one of a migrated link, which has its own entry in the status. */
+export function isLinkConnection({ goal, links = [] }: MigrationRecord, { name, host }: ListedConnection): boolean {
+  return links.some((link) => {
+    const isNamed =
+      link.component === SHOVEL
+        ? name === `Shovel ${link.name}`
+        : name.startsWith(`Federation link (upstream: ${link.name}, `)
+    // A link of another broker can have the same name, but it always connects over the network.
+    const mayUseNetwork = goal === 'there' || !isDeepStrictEqual(link.here, link.there)
+    return isNamed && link.runsOn !== goal && (host === '' || mayUseNetwork)
+  })
+}
