@@ -11,6 +11,7 @@ import { isFacts } from '../output/facts.ts'
 import type { Invocation } from '../spec/command-spec.ts'
 import { EXIT_BAD_DATA, EXIT_UNAVAILABLE } from '../spec/exit-code.ts'
 import type { CtlRun } from './ctl-run.ts'
+import { executeConfirmed } from './migration-confirmation.ts'
 import { commandFailed } from './node-request.ts'
 import { withMigrationPassword } from './password-prompt.ts'
 
@@ -37,7 +38,7 @@ export function withDefinitions({ spec, arguments: given }: Invocation, run: Ctl
       if (!request.ok) return commandFailed(EXIT_BAD_DATA, `Error:\n${request.error}`)
       return isFile(given)
         ? migrateFrom(source, options, run)
-        : run.executeControl({ ...options, request: request.value })
+        : executeConfirmed({ ...options, request: request.value }, run)
     }
   return run.executeControl
 }
@@ -54,10 +55,17 @@ async function migrateFrom(file: string, options: ExecuteOptions, run: CtlRun): 
   const definitions = stringifyJson(document.value)
   if (Buffer.byteLength(definitions) > REQUEST_BYTES_MAX) return commandFailed(EXIT_BAD_DATA, TOO_LARGE)
   const { request } = options
-  return run.executeControl({
-    ...options,
-    request: { ...request, arguments: request.arguments.toSpliced(1, 1), options: { ...request.options, definitions } },
-  })
+  return executeConfirmed(
+    {
+      ...options,
+      request: {
+        ...request,
+        arguments: request.arguments.toSpliced(1, 1),
+        options: { ...request.options, definitions },
+      },
+    },
+    run,
+  )
 }
 
 /** The file is sent whole, because its objects may refer to each other. */

@@ -3,11 +3,11 @@ import type { ControlRequest, Json } from '@warren/rpc/client'
 import { expect, test } from 'vitest'
 import { captureRun, filesWith } from '../../../test-support/captured-run.ts'
 
-async function migrate(args: readonly string[], value: Json, file?: string) {
+async function migrate(args: readonly string[], value: Json, file?: string, answer?: string) {
   const requests: ControlRequest[] = []
   const outcome = await captureRun({
     argv: ['--erlang-cookie', 'X', 'migrate', ...args],
-    password: { readLine: async () => 'typed in' },
+    password: { readLine: async () => 'typed in', ...(answer !== undefined && { readAnswer: async () => answer }) },
     definitionFiles: filesWith(() => file),
     async executeControl({ request, onRow }) {
       requests.push(request)
@@ -68,4 +68,46 @@ test('a file in the place of an address is read where ctl runs, and an address n
     requests: [],
     err: expect.stringContaining('http://USER:PASSWORD@HOST'),
   })
+})
+
+const ADDRESS = 'http://admin:p@old'
+const PLAN = { version: '4.2.5', cluster: 'old', kinds: [{ what: 'classic queues', count: 2, messages: 6110 }] }
+
+test.each([
+  [[ADDRESS], 'y', ['plan', 'start']],
+  [[ADDRESS], ' Yes', ['plan', 'start']],
+  [[ADDRESS], '', ['plan']],
+  [[ADDRESS], 'no', ['plan']],
+  [[ADDRESS, '--yes'], 'no', ['start']],
+  [[], 'no', ['start']],
+  [[ADDRESS], undefined, ['start']],
+])('start %j with the answer %j on a terminal sends %j', async (args, answer, steps) => {
+  const { requests, err, exitCode } = await migrate(['start', ...args], { plan: PLAN }, undefined, answer)
+  expect(requests.map((request) => request.arguments[0])).toEqual(steps)
+  expect(requests.at(-1)?.options).not.toHaveProperty('yes')
+  expect(/6110.*Start the migration\? /s.test(err), 'the plan precedes the question').toBe(steps.includes('plan'))
+  expect(exitCode).toBe(steps.includes('start') ? 0 : 69)
+})
+
+test('start asks nothing if the plan has obstacles', async () => {
+  const { requests, out, exitCode } = await migrate(
+    ['start', ADDRESS],
+    { plan: { ...PLAN, obstacles: ['x'] } },
+    undefined,
+    'y',
+  )
+  expect(requests).toHaveLength(1)
+  expect(out).toContain('Fix these problems first')
+  expect(exitCode).toBe(69)
+})
+
+test('start names the subscribers with temporary queues, and the order in which to move them', async () => {
+  const subscribers = [
+    { broker: 'rabbitmq', vhost: '/', exchange: 'prices', queues: 2, clients: ['app from 10.0.0.3'] },
+  ]
+  const plan = { ...PLAN, temporary_subscribers: subscribers }
+  const { out } = await migrate(['start', ADDRESS], { plan, queues: 2, goal: 'here' })
+  expect(out).toContain('exchange prices (vhost /) on RabbitMQ: app from 10.0.0.3')
+  expect(out).toContain('stop its publishers, move its subscribers to Warren')
+  expect(out).not.toContain('in any order')
 })

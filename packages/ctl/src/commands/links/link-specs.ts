@@ -10,8 +10,10 @@ import { CONVERSION_OPTIONS, CONVERSION_USAGE, checkConversionOptions } from './
 
 const BANNERS: ReadonlyMap<string, string> = new Map([
   ['plan', 'Planning the migration; nothing is changed ...'],
+  ['rehearse', 'Copying the definitions; RabbitMQ is not changed ...'],
   ['start', 'Starting the migration ...'],
   ['back', 'Migrating back to RabbitMQ ...'],
+  ['handover', 'Handing over the shovels and federation links ...'],
   ['status', 'Querying both brokers ...'],
   ['verify', 'Checking that no message is missing; this can take 30 seconds ...'],
   ['finish', 'Finishing the migration ...'],
@@ -23,11 +25,11 @@ export const MIGRATE_SPEC: PartialSpec = {
   summary: 'Migrates definitions and messages from a running RabbitMQ, or back to it',
   usage:
     CONVERSION_USAGE +
-    '(plan | start | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--amqp10 <when>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | verify | finish [--ignore-uncounted-delayed] [--force]',
+    '(plan | rehearse | start [--yes] | back [--dry-run]) [<address>] [--password-file <file>] [--amqp <addresses>] [--amqp10 <when>] [--exclude <pattern>] [--include <pattern>] [--restart-ttl] | (plan | start) <file> | status | handover | verify | finish [--ignore-uncounted-delayed] [--force]',
   arguments: [
     {
       name: 'step',
-      text: 'plan, status and verify change nothing; start and back can be repeated; finish ends the migration',
+      text: 'plan, status and verify change nothing; rehearse copies only the definitions; start and back can be repeated; handover moves the links to other brokers; finish ends the migration',
     },
     {
       name: 'address',
@@ -46,12 +48,13 @@ export const MIGRATE_SPEC: PartialSpec = {
     { flags: '--exclude <pattern>', text: 'does not move the messages of queues whose names match' },
     { flags: '--include <pattern>', text: 'moves the messages of excluded queues whose names match' },
     { flags: '--restart-ttl', text: 'also moves the messages of wait queues, which restarts their TTL' },
+    { flags: '--yes', text: 'with start: does not ask for confirmation on a terminal' },
     { flags: '--dry-run', text: 'with back: shows the plan and changes nothing' },
     {
       flags: '--ignore-uncounted-delayed',
       text: "with finish: finishes although delayed messages on RabbitMQ's other nodes cannot be counted",
     },
-    { flags: '--force', text: 'with finish: finishes although messages or clients remain' },
+    { flags: '--force', text: 'with finish: finishes although messages, clients or links remain' },
   ],
   banner: ({ arguments: [step = ''], options }) => {
     const banner = BANNERS.get(options['dry-run'] === true ? 'plan' : step)
@@ -74,20 +77,34 @@ function migrationText(value: Json): string {
   if (!isFacts(value)) return ''
   if (value['totals'] !== undefined) return proofText(value)
   if (value['left'] !== undefined) return statusText(value)
-  const { plan, queues, defined } = value
+  if (value['handed_over'] !== undefined) return handoverText(value)
+  const { plan, queues, defined, rehearsed } = value
   if (!isFacts(plan)) return finishedText(value)
+  if (typeof rehearsed === 'number') return rehearsedText(plan, value)
   const isDone = obstaclesOf(value).length === 0 && typeof (queues ?? defined) === 'number'
   if (!isDone) return planText(plan, value)
   return defined === undefined ? startedText(plan, value) : definedText(plan, value)
 }
 
-function obstaclesOf(value: Facts): readonly Json[] {
+export function obstaclesOf(value: Facts): readonly Json[] {
   return factList(factsBelow(value, 'plan'), 'obstacles')
 }
 
 /** `defined` is present for a file, which has no messages and no address. */
-function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
+function planText(plan: Facts, value: Facts): string {
+  const { defined, goal } = value
   const obstacles = factList(plan, 'obstacles')
+  const next =
+    goal === 'there' ? 'back without --dry-run' : `start with the same ${defined === undefined ? 'arguments' : 'file'}`
+  return [
+    planSummary(plan, value),
+    obstacles.length === 0 ? `Nothing stands in the way. Next: ctl migrate ${next}.\n` : '',
+    listed('Nothing was changed. Fix these problems first:', obstacles),
+  ].join('')
+}
+
+/** What a migration will move, and what clients will notice. */
+export function planSummary(plan: Facts, { defined, goal = 'here' }: Facts): string {
   const isFile = defined !== undefined
   const columns = isFile ? ['object', 'count', 'on Warren'] : ['object', 'count', 'messages', 'on Warren']
   const kinds = factList(plan, 'kinds').filter(isFacts)
@@ -96,7 +113,6 @@ function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
     object: what,
     'on Warren': becomes,
   }))
-  const next = goal === 'there' ? 'back without --dry-run' : `start with the same ${isFile ? 'file' : 'arguments'}`
   return [
     isFile ? 'Definitions of ' : '',
     `RabbitMQ ${plan['version']}`,
@@ -105,8 +121,60 @@ function planText(plan: Facts, { defined, goal = 'here' }: Facts): string {
     goal === 'there' ? '' : prettyTable(rows, columns),
     differencesText(plan, goal),
     warningsText(plan),
-    obstacles.length === 0 ? `Nothing stands in the way. Next: ctl migrate ${next}.\n` : '',
-    listed('Nothing was changed. Fix these problems first:', obstacles),
+    linksText(plan, goal),
+    subscribersText(plan, goal),
+  ].join('')
+}
+
+function linksText(facts: Facts, goal: Json | undefined): string {
+  const own = factList(facts, 'links')
+    .filter(isFacts)
+    .map((link) => {
+      const broker = link['runs_on'] === 'warren' ? 'Warren' : 'RabbitMQ'
+      const until = broker === destinationOf(goal) ? '' : ' until ctl migrate handover'
+      const place = link['runs_on'] === 'both' ? 'both brokers until ctl migrate finish' : `${broker}${until}`
+      return `${subjectOf({ ...link, kind: link['component'] ?? '' })} runs on ${place}`
+    })
+  const downstream = factList(facts, 'downstream_links')
+    .filter(isFacts)
+    .map(
+      (queue) =>
+        `${subjectOf({ ...queue, kind: 'downstream link' })} gets the publishes of both brokers; change its upstream only after ctl migrate handover`,
+    )
+  return listed('Links:', [...own, ...downstream])
+}
+
+function subscribersText(facts: Facts, goal: Json | undefined): string {
+  const lines = factList(facts, 'temporary_subscribers')
+    .filter(isFacts)
+    .map((one) => {
+      const broker = one['broker'] === 'warren' ? 'Warren' : 'RabbitMQ'
+      const exchange = subjectOf({ ...one, kind: 'exchange', name: one['exchange'] ?? '' })
+      return `${exchange} on ${broker}: ${factList(one, 'clients').join(', ')} (queues: ${one['queues']})`
+    })
+  if (lines.length === 0) return ''
+  const target = destinationOf(goal)
+  return [
+    listed('These subscribers have temporary queues, which receive only the publishes of their own broker:', lines),
+    `For each exchange, in this order: stop its publishers, move its subscribers to ${target}, and start the publishers on ${target}.\n`,
+    'If the publishers cannot stop, or a link publishes, run the subscribers on both brokers until the publishers have moved.\n',
+  ].join('')
+}
+
+function rehearsedText(plan: Facts, value: Facts): string {
+  return [
+    planSummary(plan, value),
+    listed('Not created, because they connect to other brokers:', factList(value, 'skipped_links')),
+    `Copied the definitions; queues: ${value['rehearsed']}. RabbitMQ was not changed, and keeps all its messages.\n`,
+  ].join('')
+}
+
+function handoverText(value: Facts): string {
+  const links = factList(value, 'handed_over')
+  return [
+    links.length === 0 ? 'No shovel or upstream was waiting for a handover.\n' : '',
+    listed(`Handed over to ${destinationOf(value['goal'])}:`, links),
+    typeof value['downstream'] === 'string' ? `${value['downstream']}\n` : '',
   ].join('')
 }
 
@@ -133,7 +201,9 @@ function startedText(plan: Facts, { queues, goal }: Facts): string {
     `Queues being migrated: ${queues}. Messages move to the broker that has their consumers.\n`,
     goal === 'here' ? skippedText(plan) : differencesText(plan, goal),
     warningsText(plan),
-    `Move the clients to ${destinationOf(goal)} now, in any order; ctl migrate status lists those that remain.\n`,
+    linksText(plan, goal),
+    subscribersText(plan, goal),
+    `Move the clients to ${destinationOf(goal)} now; ctl migrate status lists those that remain.\n`,
   ].join('')
 }
 
@@ -146,12 +216,14 @@ function skippedText(plan: Facts): string {
   return skipped.length === 0 ? '' : `Definitions skipped: ${skipped.length}; ctl migrate plan lists them.\n`
 }
 
-function finishedText({ goal, queues, carried }: Facts): string {
+function finishedText(finished: Facts): string {
+  const { goal, queues, carried } = finished
   const proof =
     typeof carried === 'number'
       ? `Messages moved: ${carried}; none is missing.`
       : 'The arrival of the moved messages was not verified.'
-  return `The migration is over. Queues migrated to ${destinationOf(goal)}: ${queues}.\n${proof}\n`
+  const steps = listed('Still to do:', factList(finished, 'manual_steps'))
+  return `The migration is over. Queues migrated to ${destinationOf(goal)}: ${queues}.\n${proof}\n${steps}`
 }
 
 function statusText(status: Facts): string {
@@ -179,6 +251,8 @@ function statusText(status: Facts): string {
     prettyTable(rows),
     prettyTable(factList(status, 'streams').filter(isFacts).map(streamRow)),
     busy.length === queues.length ? '' : `Empty queues without consumers on RabbitMQ: ${queues.length - busy.length}\n`,
+    linksText(status, status['goal']),
+    subscribersText(status, status['goal']),
     left.length === 0 ? 'Nothing is left to move. Next: ctl migrate finish.\n' : listed('Remaining:', left),
   ].join('')
 }
