@@ -64,7 +64,7 @@ export function MigrationPage(): JSX.Element {
 }
 
 function Progress({
-  migration: { from, target, since, queues, left },
+  migration: { from, target, since, queues, left, temporary_subscribers: subscribers },
 }: {
   readonly migration: MigrationStatus
 }): JSX.Element {
@@ -83,6 +83,7 @@ function Progress({
           <TextList lines={left} look="plain" />
         </Notice>
       )}
+      <Subscribers subscribers={subscribers} />
       <MigrationSteps from={from} target={target} left={left} />
       <Stats
         stats={[
@@ -105,6 +106,26 @@ function Progress({
         {rows.length > SHOWN_MAX ? <p class="quiet">{countText(rows.length - SHOWN_MAX)} more are not shown.</p> : null}
       </Section>
     </>
+  )
+}
+
+function Subscribers({
+  subscribers,
+}: {
+  readonly subscribers: MigrationPlan['temporary_subscribers']
+}): JSX.Element | null {
+  if (subscribers.length === 0) return null
+  const lines = subscribers.map(
+    ({ broker, vhost, exchange, clients }) =>
+      `${exchange} (vhost ${vhost}) on ${broker === 'warren' ? 'Warren' : 'RabbitMQ'}: ${clients.join(', ')}`,
+  )
+  return (
+    <Notice
+      tone="fair"
+      title="Temporary queues receive only the publishes of their own broker. For each exchange, stop its publishers, move these subscribers, and then move the publishers:"
+    >
+      <TextList lines={lines} look="plain" />
+    </Notice>
   )
 }
 
@@ -136,6 +157,9 @@ function MigrationSteps({ from, target, left }: StepsProps): JSX.Element {
         </button>
         <button type="button" onClick={() => confirmReverse({ from, target })}>
           {target === 'warren' ? 'Roll back …' : 'Resume migration …'}
+        </button>
+        <button type="button" onClick={confirmHandover}>
+          Hand over links …
         </button>
         <button type="button" onClick={() => confirmFinish(left)}>
           Finish …
@@ -189,6 +213,18 @@ function confirmReverse({ from, target }: Pick<StepsProps, 'from' | 'target'>): 
         run: () => callApi('api/migration', { method: 'PUT', body: { target: isBack ? 'rabbitmq' : 'warren' } }),
       },
     ],
+  })
+}
+
+function confirmHandover(): void {
+  confirmAction({
+    title: 'Hand over the shovels and federation links?',
+    lines: [
+      'Links that read from other brokers will move to the target broker; some messages may arrive twice',
+      'If the clients have moved, messages for downstream brokers will wait until you point those at the target broker',
+    ],
+    button: 'Hand over',
+    steps: [{ name: 'migration', run: () => callApi('api/migration/handover', { method: 'POST' }) }],
   })
 }
 
@@ -321,6 +357,7 @@ function Planned({ plan, of }: { readonly plan: MigrationPlan; readonly of: Addr
           <TextList lines={obstacles} look="plain" />
         </Notice>
       )}
+      <Subscribers subscribers={plan.temporary_subscribers} />
       <Section title="Migration plan">
         <Table label="Migration plan" columns={KINDS} rows={kinds} keyOf={({ kind }) => kind} />
       </Section>
