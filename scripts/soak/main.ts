@@ -179,6 +179,11 @@ const RUNS: Readonly<Record<string, Run>> = {
   seen: program('scripts/seen/main.ts', 'a change on one node is visible on the others at once'),
   'ten-nodes': program('scripts/cluster/ten-nodes.ts', 'the classic cluster walk-through on ten nodes'),
   migration: program('scripts/migration/main.ts', 'a RabbitMQ cluster migrates to Warren and back under load'),
+  'migration-links': program(
+    'scripts/migration/links/main.ts',
+    'a RabbitMQ with shovels and federation migrates to three nodes and back under load',
+    '[--release 3|4] [--seed N]',
+  ),
   interop: program('scripts/migration/interop/main.ts', 'shovels, federation and migration with other releases'),
   compare: program('test/compare/amqp.ts', 'AMQP behaviour compared with an installed RabbitMQ'),
   'compare-amqp10': program(

@@ -46,7 +46,13 @@ async function mistakes({ warren, rabbitmq, warrenNode }: Pair): Promise<string>
   await refuse(/invalid address/, rabbitmq.uri())
   await refuse(/password is wrong/, rabbitmq.api('guest:wrong'))
   await refuse(/tag administrator/, rabbitmq.api('watcher:w'))
-  await refuse(/may not read/, rabbitmq.api('rightless:r'))
+  // With a login in the AMQP address, the migration creates no user of its own.
+  await refuse(
+    /may not read/,
+    rabbitmq.api('rightless:r'),
+    '--amqp',
+    rabbitmq.uri().replace('guest:guest', 'rightless:r'),
+  )
   await refuse(/AMQP: .*connection refused/, rabbitmq.api(), '--amqp', `amqp://${closed}`)
   await refuse(/AMQP: .*ACCESS_REFUSED/, rabbitmq.api(), '--amqp', rabbitmq.uri().replace(':guest@', ':wrong@'))
   await warren.ask('PUT', `/vhosts/${SHOP}`, {})
@@ -110,7 +116,11 @@ async function finish(pair: Pair, goal: Side, queues: readonly OldQueue[]): Prom
   await until('nothing is left', async () => /Nothing is left/.test(await migrate(pair, 'status')), MOVE_MS)
   const said = `${await migrate(pair, 'verify')}${await migrate(pair, 'finish')}`
   for (const side of [pair.warren, pair.rabbitmq])
-    assert.doesNotMatch(JSON.stringify(await side.ask('GET', '/definitions')), /migrate-/, `${side.name}: ${said}`)
+    assert.doesNotMatch(
+      JSON.stringify(await side.ask('GET', '/definitions')),
+      /migrate-|warren-migration-/,
+      `${side.name}: ${said}`,
+    )
   return said
 }
 

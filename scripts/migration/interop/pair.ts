@@ -24,36 +24,55 @@ export type Trial = readonly [what: string, run: () => Promise<string>]
 
 const PLUGINS = ['management', 'shovel_management', 'federation_management', 'stream_management', 'mqtt', 'stomp']
 
-export async function startPair(): Promise<Pair> {
-  const [ownPort, theirPort, rabbitmqStreamPort] = [await freePort(), await freePort(), await freePort()]
+/** A RabbitMQ node with the plugins of a migration. */
+export async function startRabbitmq(
+  name: string,
+): Promise<Pick<Pair, 'rabbitmq' | 'rabbitmqNode' | 'rabbitmqStreamPort' | 'rabbitmqPorts'>> {
+  const [apiPort, rabbitmqStreamPort] = [await freePort(), await freePort()]
   const rabbitmqPorts = { amqp: await freePort(), mqtt: await freePort(), stomp: await freePort() }
+  const rabbitmqNode = new RabbitmqNode({
+    name: `${name}-${process.pid}@localhost`,
+    folder: mkdtempSync(join(tmpdir(), 'interop-')),
+    amqpPort: rabbitmqPorts.amqp,
+    distributionPort: await freePort(),
+    plugins: PLUGINS.map((plugin) => `rabbitmq_${plugin}`),
+    settings: [
+      `management.tcp.port = ${apiPort}`,
+      'management.tcp.ip = 127.0.0.1',
+      `stream.listeners.tcp.1 = 127.0.0.1:${rabbitmqStreamPort}`,
+      `mqtt.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.mqtt}`,
+      `stomp.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.stomp}`,
+    ],
+    savesCpu: true,
+  })
+  process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
+  await rabbitmqNode.start().catch(async (error: unknown) => {
+    await rabbitmqNode.stop()
+    throw error
+  })
+  const rabbitmq = new Side({
+    name: 'RabbitMQ',
+    uri: rabbitmqNode.uri,
+    apiPort,
+    async crash() {
+      await rabbitmqNode.kill()
+      rabbitmqNode.launch()
+      await rabbitmqNode.ready()
+    },
+  })
+  return { rabbitmq, rabbitmqNode, rabbitmqStreamPort, rabbitmqPorts }
+}
+
+export async function startPair(): Promise<Pair> {
+  const ownPort = await freePort()
   const cluster = await startCluster(1, {
     joined: false,
     protocols: ['stream', 'mqtt', 'stomp'],
     flags: ['--http-port', String(ownPort)],
   })
   const warrenNode = cluster.node(1)
-  const rabbitmqNode = new RabbitmqNode({
-    name: `interop-${process.pid}@localhost`,
-    folder: mkdtempSync(join(tmpdir(), 'interop-')),
-    amqpPort: rabbitmqPorts.amqp,
-    distributionPort: await freePort(),
-    plugins: PLUGINS.map((name) => `rabbitmq_${name}`),
-    settings: [
-      `management.tcp.port = ${theirPort}`,
-      'management.tcp.ip = 127.0.0.1',
-      `stream.listeners.tcp.1 = 127.0.0.1:${rabbitmqStreamPort}`,
-      `mqtt.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.mqtt}`,
-      `stomp.listeners.tcp.1 = 127.0.0.1:${rabbitmqPorts.stomp}`,
-    ],
-  })
-  process.once('exit', () => rabbitmqNode.signal('SIGKILL'))
-  const stop = async (): Promise<void> => {
+  const theirs = await startRabbitmq('interop').catch(async (error: unknown) => {
     await cluster.close()
-    await rabbitmqNode.stop()
-  }
-  await rabbitmqNode.start().catch(async (error: unknown) => {
-    await stop()
     throw error
   })
   const warren = new Side({
@@ -66,24 +85,14 @@ export async function startPair(): Promise<Pair> {
       await warrenNode.ready()
     },
   })
-  const rabbitmq = new Side({
-    name: 'RabbitMQ',
-    uri: rabbitmqNode.uri,
-    apiPort: theirPort,
-    async crash() {
-      await rabbitmqNode.kill()
-      rabbitmqNode.launch()
-      await rabbitmqNode.ready()
-    },
-  })
   return {
+    ...theirs,
     warren,
-    rabbitmq,
     warrenNode,
-    rabbitmqNode,
-    rabbitmqStreamPort,
-    rabbitmqPorts,
-    isRelease4: !rabbitmqNode.hasMirroredQueues,
-    stop,
+    isRelease4: !theirs.rabbitmqNode.hasMirroredQueues,
+    async stop() {
+      await cluster.close()
+      await theirs.rabbitmqNode.stop()
+    },
   }
 }

@@ -43,6 +43,8 @@ export interface RabbitmqNodeOptions {
   readonly settings?: readonly string[]
   /** For example `rabbitmq_management`. */
   readonly plugins?: readonly string[]
+  /** Runs one scheduler without busy waiting, which leaves the CPU to other processes. Not for measurements. */
+  readonly savesCpu?: boolean
 }
 
 export class RabbitmqNode {
@@ -204,7 +206,7 @@ export class RabbitmqNode {
   }
 
   #environment(): NodeJS.ProcessEnv {
-    const { distributionPort, settings, launcher } = this.#options
+    const { distributionPort, settings, launcher, savesCpu } = this.#options
     return {
       ...process.env,
       HOME: this.folder,
@@ -218,6 +220,7 @@ export class RabbitmqNode {
       ERL_CRASH_DUMP: join(this.folder, 'erl_crash.dump'),
       RABBITMQ_CONFIG_FILE: join(this.folder, settings === undefined ? 'none' : 'rabbitmq.conf'),
       ...(launcher === undefined ? ON_LOOPBACK : {}),
+      ...(savesCpu === true && { ERL_FLAGS: '+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none' }),
     }
   }
 }
