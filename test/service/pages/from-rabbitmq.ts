@@ -7,7 +7,6 @@ import { declare, expectOutput } from './expectations.ts'
 import type { Scenario, Stage } from './scenario.ts'
 import { bootWithService, onEach } from './three-nodes.ts'
 
-const MOVER_PASSWORD = 'a good password\n'
 const EVERYTHING = { vhost: '/', configure: '.*', write: '.*', read: '.*' }
 const DEFINITIONS = {
   vhosts: [{ name: '/' }],
@@ -18,13 +17,6 @@ const DEFINITIONS = {
   permissions: ['admin', 'till'].map((user) => ({ user, ...EVERYTHING })),
   queues: [{ name: 'orders', vhost: '/', durable: true, auto_delete: false, arguments: {} }],
   exchanges: [{ name: 'unrouted', vhost: '/', type: 'fanout', durable: true, internal: true, arguments: {} }],
-}
-/** It would take the messages of RabbitMQ's consumers. */
-const SHOVEL = {
-  component: 'shovel',
-  vhost: '/',
-  name: 'orders',
-  value: { 'src-uri': 'amqp://old-1', 'src-queue': 'orders', 'dest-uri': 'amqp://', 'dest-queue': 'orders' },
 }
 /** Each kind of file has a setting that shows in the listeners or the users. */
 const RABBITMQ_FILES = {
@@ -70,19 +62,17 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
   const [one, two, three] = nodes
   try {
     reader.machines = [old]
-    await reader.type(1, { replace: { $ADMIN: `admin:${PASSWORD}` } })
-    await old.run('cp -p rabbitmq.tar exported.json /srv/shared/')
-    await one.run('mv /srv/shared/{rabbitmq.tar,exported.json} .')
-    const exported = JSON.parse(await one.run('cat exported.json'))
-    await one.write('/root/exported.json', JSON.stringify({ ...exported, parameters: [SHOVEL] }))
-    reader.machines = nodes
     await reader.type(1)
+    await old.run('cp -p rabbitmq.tar /srv/shared/')
+    await one.run('mv /srv/shared/rabbitmq.tar .')
+    reader.machines = nodes
+    await reader.type(2)
     await one.run('mv node-2.tar node-3.tar /srv/shared/')
     await onEach([two, three], 'mv /srv/shared/$(hostname).tar .')
-    await reader.type(6, { replace: { $PASSWORD: PASSWORD } })
+    await reader.type(4, { replace: { $ADMIN: `admin:${PASSWORD}`, $PASSWORD: PASSWORD } })
 
     await expectSameService(old, three, await one.run('cat ca.pem'))
-    assert.equal(await one.run('ctl list_parameters --silent'), '')
+    assert.equal(await one.run('find . -name "*.tar" -o -name "*.json"'), '', 'no password hash is left behind')
     assert.equal(await two.run('find * -type f'), '', 'no secret is left behind')
     await assert.rejects(one.run('curl -sf --cacert ca.pem https://node-2:15691/metrics'), 'the metrics need a login')
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
@@ -91,10 +81,6 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     await two.run('test -s /var/log/warren/broker.log')
     assert.match(await one.run('ctl list_exchanges name'), /^unrouted$/m)
     await one.run('test -s /usr/lib/warren/dist/manual/from-rabbitmq.md')
-
-    await reader.type()
-    assert.match(await one.run('ctl list_parameters --silent'), /^shovel\torders/)
-    assert.equal(await one.run('find . -maxdepth 1 -type f -name "*.json"'), '', 'no password hash is left behind')
 
     assert.equal(await two.run("stat --format '%a %U:%G' /etc/warren"), '2750 root:warren\n')
     await two.run('ctl rabbitmq-plugins enable rabbitmq_stream && systemctl restart warren')
@@ -128,11 +114,12 @@ async function migrate({ site, reader }: Stage): Promise<void> {
   await machine.run(ADD_ADMIN)
   await declare(old, 'jobs')
   await publish(old.address, ['orders'], 'from RabbitMQ')
-  const typing = { input: MOVER_PASSWORD }
+  const typing = { replace: { 'admin@': `admin:${PASSWORD}@` } }
 
-  await reader.type(3, typing)
+  await reader.type(2, typing)
   await expectOutput(machine, 'ctl migrate status', /Nothing is left/)
-  await reader.type(1)
+  await reader.type(2)
+  assert.doesNotMatch(await old.run('rabbitmqctl list_users'), /warren-migration/)
   assert.deepEqual(await bodiesOf(machine.address, 'orders'), ['from RabbitMQ'])
 
   await reader.type(1, typing)
