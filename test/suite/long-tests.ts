@@ -140,7 +140,7 @@ export const LONG: readonly string[] = [
   'packages/management/src/http/request-body.test.ts',
   'packages/management/src/messaging/take-messages.test.ts',
   'packages/management/src/views/name-matcher.test.ts',
-  'packages/migration/src/migration-plan.test.ts',
+  'packages/migration/src/access-obstacles.test.ts',
   'packages/model/src/apply/exchange.test.ts',
   'packages/model/src/apply/internal-queue.test.ts',
   'packages/model/src/apply/mirroring.test.ts',

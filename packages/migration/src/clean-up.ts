@@ -103,7 +103,7 @@ function leftoversIn(definitions: JsonObject, kind: MigrationObject['kind']): re
     .map(({ vhost, name }) => ({ vhost: String(vhost), name: String(name) }))
 }
 
-/** Removes the source's copies of the links that have run on both brokers (HANDOVER-1). Returns the failures. */
+/** Removes the source's copies of the links that have run on both brokers (RELINK-1). Returns the failures. */
 export async function removeSourceLinks(
   place: Place,
   rabbitmq: RabbitmqApi,

@@ -12,10 +12,10 @@ import {
 } from '@warren/operations'
 import { parseBrokerAddress, remoteAddressesOf } from '@warren/shovel'
 import { carriedQueues } from './carrying/carried-queue.ts'
+import { copyBindings, downstreamQueues } from './carrying/downstream-bindings.ts'
 import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
 import { federationKeysOf, newDefinitions, ownDefinitions } from './definitions/returned-definitions.ts'
-import { copyBindings, downstreamQueues } from './links/downstream-bindings.ts'
 import { linkBrokers, linkTitle } from './links/link-broker.ts'
 import { startLinks } from './links/link-handover.ts'
 import { hostsOf } from './links/link-plan.ts'
@@ -250,7 +250,7 @@ async function withOwnUser(
   })
 }
 
-/** Resolves when the links that read from the brokers get the publishes of both (HANDOVER-1, HANDOVER-4). */
+/** Resolves when the links that read from the brokers get the publishes of both (RELINK-1, RELINK-4). */
 async function serveLinks(place: Place, rabbitmq: RabbitmqApi, record: MigrationRecord): Promise<Result<void, string>> {
   const copied = await copyBindings(place, rabbitmq, downstreamQueues(place.app.metadata))
   if (!copied.ok) return copied

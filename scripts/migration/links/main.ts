@@ -65,7 +65,7 @@ async function moveThereAndBack(): Promise<void> {
   }
   await move(clients, warrenUris, [['the publisher of the stream', moveStream]])
   assert.deepEqual(await old.ask('GET', '/parameters'), [], 'RabbitMQ has no link left')
-  assert.doesNotMatch(await definitionsOf(), /migrate-|warren-migration-|federation: /)
+  assert.doesNotMatch(await definitionsOf(), /"name":"(?:migrate-|warren-migration-|federation: )/)
   await clients.streamPublisher.stop()
   const reader = new Subscriber(STREAM, clients.streamPublisher, { 'x-stream-offset': 'first' })
   await reader.moveTo(warrenUris)

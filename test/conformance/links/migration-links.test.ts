@@ -91,7 +91,7 @@ async function namesOn(broker: Broker, path: string): Promise<readonly string[]>
   return (await ask(broker, 'GET', path)).value.map(({ name }: { name: string }) => name)
 }
 
-test('a shovel from an exchange gets the publishes of both brokers, there and back (HANDOVER-1)', async () => {
+test('a shovel from an exchange gets the publishes of both brokers, there and back (RELINK-1)', async () => {
   await setShovel('audit', { 'src-uri': old.url, 'src-exchange': 'events', 'src-exchange-key': '#' })
   await start()
   await publish(warren, 'on Warren')
@@ -112,7 +112,7 @@ test('a shovel from an exchange gets the publishes of both brokers, there and ba
   expect(await withChannel(old, (channel) => channel.get('inbox')), 'no duplicate').toBe(false)
 })
 
-test('a downstream broker gets the publishes of both brokers, with bindings that it adds later (HANDOVER-4)', async () => {
+test('a downstream broker gets the publishes of both brokers, with bindings that it adds later (RELINK-4)', async () => {
   await federate(other, old, 'key')
   expect(await obstacles({ exclude: '^federation' })).toEqual([expect.stringContaining('would miss messages')])
   await start()
@@ -157,7 +157,7 @@ test('a downstream broker that moves before the publishers gets their messages',
   await finish()
 })
 
-test('an upstream is handed over only after the old link has delivered its backlog (HANDOVER-2, HANDOVER-3)', async () => {
+test('an upstream is handed over only after the old link has delivered its backlog (RELINK-2, RELINK-3)', async () => {
   await federate(old, other)
   await start()
   expect(await namesOn(warren, '/parameters/federation-upstream'), 'no second link runs').toEqual([])

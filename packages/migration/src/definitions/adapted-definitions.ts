@@ -6,7 +6,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { tableToPlain } from '@warren/codec'
 import { type ExchangeName, type QueueName, stringifyJson, type VhostName } from '@warren/kernel'
-import { type DomainError, domainErrorText, type Json, type Metadata, VHOST_LIMITS } from '@warren/model'
+import {
+  type DomainError,
+  domainErrorText,
+  type Json,
+  LINK_COMPONENTS,
+  type Metadata,
+  VHOST_LIMITS,
+} from '@warren/model'
 import {
   commandsFor,
   definitionOf,
@@ -22,7 +29,6 @@ import {
   withObjects,
 } from '@warren/operations'
 import { UPSTREAM_SET } from '@warren/shovel'
-import { isLink } from '../links/link-broker.ts'
 import type { SourceState } from '../rabbitmq/rabbitmq-api.ts'
 import { isRefusedArgument } from '../rabbitmq/release.ts'
 import { keyOf, withoutMigrationObjects } from '../state/migration-exchanges.ts'
@@ -184,7 +190,7 @@ function adaptParameter(adaption: Adaption, item: JsonObject): readonly JsonObje
       adaption,
       'parameter',
       { ...item, name: `${component} ${name}` },
-      isLink(item) ? LINK_OF_FILE : PLUGIN_PARAMETER,
+      LINK_COMPONENTS.includes(String(component)) ? LINK_OF_FILE : PLUGIN_PARAMETER,
     )
     return []
   }

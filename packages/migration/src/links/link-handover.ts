@@ -1,10 +1,10 @@
 /**
  * Starts links on the target broker and removes them from the source broker. Every step can be repeated.
  *
- * HANDOVER-1 A link that reads from its own broker runs on both brokers, from before any client moves until `finish`.
+ * RELINK-1 A link that reads from its own broker runs on both brokers, from before any client moves until `finish`.
  * Each copy reads the publishes of its own broker.
- * HANDOVER-2 A link that reads from another broker is removed from the source only after its copy runs on the target.
- * HANDOVER-3 If such a link has a queue of its own on the other broker, it is removed only after that queue has been
+ * RELINK-2 A link that reads from another broker is removed from the source only after its copy runs on the target.
+ * RELINK-3 If such a link has a queue of its own on the other broker, it is removed only after that queue has been
  * empty since the copy started. Every later message is in the queue of the copy too.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -76,14 +76,14 @@ export async function handOverLink(handover: Handover, link: MigratedLink): Prom
   const { place, source, target } = handover
   const onSource = await source.valueOf(link)
   if (!onSource.ok) return onSource
-  const started = await startLinks(place, target, [link]) // HANDOVER-2
+  const started = await startLinks(place, target, [link]) // The copy runs before the original stops (RELINK-2).
   if (!started.ok) {
     // A copy that started later would duplicate every message until the next handover.
     if (onSource.value !== undefined) await target.remove(link)
     return started
   }
   try {
-    await drain(handover, link) // HANDOVER-3
+    await drain(handover, link) // The copy lacks the messages from before its start (RELINK-3).
   } catch (error) {
     const consequence = 'runs on both brokers, so its messages arrive twice until a handover succeeds'
     return fail(`${linkTitle(link)} ${consequence}: ${errorMessage(error)}`)

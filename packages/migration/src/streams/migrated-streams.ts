@@ -3,7 +3,6 @@ import { errorMessage, fail, type QueueName, type VhostName } from '@warren/kern
 import { isStream, type Metadata, roleOf } from '@warren/model'
 import type { Place } from '@warren/operations'
 import { type BrokerAddress, parseBrokerAddress } from '@warren/shovel'
-import type { ClientWarning } from '../client-warnings.ts'
 import type { RabbitmqApi, RabbitmqQueue } from '../rabbitmq/rabbitmq-api.ts'
 import { keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import type { MigrationRecord } from '../state/migration-record.ts'
@@ -30,6 +29,8 @@ export type MigratedStream = NamedQueue & {
   readonly pending_offsets: readonly string[]
   readonly problem: string | null
 }
+
+type StreamWarning = NamedQueue & { readonly kind: string; readonly means: string }
 
 interface Visit {
   readonly place: Place
@@ -62,8 +63,8 @@ export async function planStreams(
   { app }: Place,
   record: MigrationRecord,
   rabbitmq: RabbitmqApi,
-): Promise<{ readonly warnings: readonly ClientWarning[]; readonly obstacles: readonly string[] }> {
-  const warn = (streams: readonly NamedQueue[], means: string): readonly ClientWarning[] =>
+): Promise<{ readonly warnings: readonly StreamWarning[]; readonly obstacles: readonly string[] }> {
+  const warn = (streams: readonly NamedQueue[], means: string): readonly StreamWarning[] =>
     streams.map(({ vhost, name }) => ({ kind: 'stream', vhost, name, means }))
   if (record.goal === 'there') return { warnings: warn(streamsOnWarren(app.metadata), NOT_RETURNED), obstacles: [] }
   const streams = copiedStreams(record)

@@ -84,14 +84,14 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
     'forgets-stored-losses': ['{ vanished: count }', '{ vanished: 0 * count }'],
   }),
   ...faultsIn('links', 'packages/migration/src/migrate.ts', MIGRATED_LINKS, {
-    'starts-no-copy-of-a-local-link': ["runsOn === 'both') ?? []", "runsOn === 'here') ?? []", 'HANDOVER-1'],
+    'starts-no-copy-of-a-local-link': ["runsOn === 'both') ?? []", "runsOn === 'here') ?? []", 'RELINK-1'],
   }),
   ...faultsIn('links', 'packages/migration/src/links/link-handover.ts', MIGRATED_LINKS, {
-    'hands-over-without-a-copy': ['startLinks(place, target, [link])', 'startLinks(place, target, [])', 'HANDOVER-2'],
-    'deletes-the-backlog-of-an-upstream': ['await drain(handover, link)', 'await null', 'HANDOVER-3'],
+    'hands-over-without-a-copy': ['startLinks(place, target, [link])', 'startLinks(place, target, [])', 'RELINK-2'],
+    'deletes-the-backlog-of-an-upstream': ['await drain(handover, link)', 'await null', 'RELINK-3'],
   }),
-  ...faultsIn('links', 'packages/migration/src/links/downstream-bindings.ts', MIGRATED_LINKS, {
-    'starves-a-downstream-broker': ['...ofLink.map(', '...ofLink.slice(0, 0).map(', 'HANDOVER-4'],
+  ...faultsIn('links', 'packages/migration/src/carrying/downstream-bindings.ts', MIGRATED_LINKS, {
+    'starves-a-downstream-broker': ['...ofLink.map(', '...ofLink.slice(0, 0).map(', 'RELINK-4'],
   }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished', 'VERIFY-3'],

@@ -7,10 +7,10 @@ const DIAGNOSIS = 'packages/operations/src/findings/diagnosis.test.ts'
 const RESTRICTIONS = 'test/conformance/entry/restrictions.test.ts'
 const ALL_ROUTES = 'test/conformance/http/permissions.test.ts'
 const MQTT_SESSIONS = 'test/conformance/http/mqtt-sessions.test.ts'
-const MIGRATION = 'packages/migration/src/migration-plan.test.ts'
+const MIGRATION = 'packages/migration/src/access-obstacles.test.ts'
 
 export const HTTP_PERMISSION_FAULTS: readonly PlantedFault[] = [
-  ...faultsIn('permissions/migration', 'packages/migration/src/migration-plan.ts', MIGRATION, {
+  ...faultsIn('permissions/migration', 'packages/migration/src/access-obstacles.ts', MIGRATION, {
     'reads-any-queue': ["!may('read', 'queue', name)", 'false'],
     'writes-to-any-exchange': ["!may('write', 'exchange', name)", 'false'],
     'declares-any-queue': ["!may('configure', 'queue', name)", 'false'],

@@ -4,7 +4,7 @@
  * Such a link consumes a durable queue, which is migrated like any other. It binds that queue through an internal
  * exchange, on the one broker to which it is connected, and deletes both when its upstream is changed.
  *
- * HANDOVER-4 Each binding of a link also leads to the queue's migration exchange, on both brokers, until `finish`. A
+ * RELINK-4 Each binding of a link also leads to the queue's migration exchange, on both brokers, until `finish`. A
  * message that takes both routes reaches the queue once.
  */
 import { tableToPlain } from '@warren/codec'
@@ -20,10 +20,10 @@ import {
 } from '@warren/kernel'
 import type { Metadata } from '@warren/model'
 import { importDefinitions, isJsonObject, type JsonObject, type Place } from '@warren/operations'
-import { type CarriedQueue, carriedQueues } from '../carrying/carried-queue.ts'
 import { RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
 import { isFederationQueue, migrationExchange, type NamedQueue, waysInto } from '../state/migration-exchanges.ts'
 import type { MigrationRecord } from '../state/migration-record.ts'
+import { type CarriedQueue, carriedQueues } from './carried-queue.ts'
 
 /** A binding as in a definitions file. */
 type Binding = Readonly<Record<'vhost' | 'source' | 'destination' | 'destination_type' | 'routing_key', string>> & {
@@ -70,7 +70,7 @@ export class BindingCopier {
   }
 }
 
-/** Adds the bindings that HANDOVER-4 needs, and restores those of a queue that its link has deleted. */
+/** Adds the bindings that RELINK-4 needs, and restores those of a queue that its link has deleted. */
 export async function copyBindings(
   place: Place,
   rabbitmq: RabbitmqApi,
