@@ -1,18 +1,21 @@
 /** The step `handover` of a migration. It can be repeated. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { fail, ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { downstreamQueues } from './carrying/downstream-bindings.ts'
 import { setShovels } from './carrying/migration-shovels.ts'
 import { linkBrokers, linkKey, linkTitle } from './links/link-broker.ts'
 import { handOverLink } from './links/link-handover.ts'
+import { downstreamLinks } from './links/link-status.ts'
 import { startMigration } from './migrate.ts'
-import { clientsOfSource, migrationAt, someOf } from './migration-status.ts'
+import { clientsOfSource, migrationAt, migrationStatus, someOf } from './migration-status.ts'
 import { STATISTICS_MS } from './rabbitmq/rabbitmq-api.ts'
 import {
   type Direction,
   directionOf,
+  type MigrationRecord,
   migrationOf,
   NO_MIGRATION,
   NO_QUORUM,
@@ -76,13 +79,34 @@ export async function handOverLinks(
   if (!(await storeMigration(app, next)).ok) return fail(`${NO_QUORUM}; run handover again`)
   const turned = await setShovels(place, { record: next, rabbitmq }, downstreamQueues(app.metadata))
   if (!turned.ok) return turned
-  // The next status must count the last messages that were moved to RabbitMQ.
+  // The status must count the last messages that were moved to RabbitMQ.
   if (holdsDownstream && current.holdsDownstream !== true) await sleep(STATISTICS_MS)
+  const draining = hasDownstream ? await storeDrained(place, next) : ok([])
   if (failures.length > 0) return fail([...failures, 'fix that, and run handover again'].join('\n'))
+  if (!draining.ok) return fail(`${draining.error}; run handover again`)
 
   const { source, target } = brokers
-  const downstream = holdsDownstream
-    ? `Messages for downstream brokers now wait on ${target.title}. Point each one's upstream at ${target.title} when ctl migrate status says so.`
-    : `Do not change the upstreams of downstream brokers yet. Run handover again when these clients have left ${source.title}: ${someOf(others)}`
+  const notYet = 'Do not change the upstreams of downstream brokers yet. Run handover again when'
+  let downstream = `Messages for downstream brokers now wait on ${target.title}. Point each one's upstream at ${target.title} when ctl migrate status says so.`
+  if (!holdsDownstream) downstream = `${notYet} these clients have left ${source.title}: ${someOf(others)}`
+  else if (draining.value.length > 0)
+    downstream = `${notYet} these have received their last messages from ${source.title}: ${someOf(draining.value)}`
   return ok({ ...directionOf(goal), handed_over: moved.map(linkTitle), downstream: hasDownstream ? downstream : null })
+}
+
+/**
+ * RELINK-5 A downstream link counts as verified only if it has emptied its queue on the source broker before it moved.
+ * Records those links, and resolves to the titles of the links that still have messages there.
+ */
+async function storeDrained(place: Place, record: MigrationRecord): Promise<Result<readonly string[], string>> {
+  const status = await migrationStatus(place)
+  if (!status.ok) return status
+  const links = downstreamLinks(record, status.value.queues)
+  const drained = links.filter(({ isOnSource, hasBacklog, isDrained }) =>
+    isOnSource ? record.holdsDownstream === true && !hasBacklog : isDrained,
+  )
+  if (!isDeepStrictEqual(migrationOf(place.app.metadata), record)) return fail('another step has changed the migration')
+  const stored = await storeMigration(place.app, { ...record, drainedDownstream: drained.map(({ key }) => key) })
+  if (!stored.ok) return fail(NO_QUORUM)
+  return ok(links.filter(({ isOnSource, hasBacklog }) => isOnSource && hasBacklog).map(({ title }) => title))
 }

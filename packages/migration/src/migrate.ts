@@ -11,7 +11,7 @@ import {
   unretireCommands,
 } from '@warren/operations'
 import { parseBrokerAddress, remoteAddressesOf } from '@warren/shovel'
-import { carriedQueues } from './carrying/carried-queue.ts'
+import { carriedQueues, countConsumers } from './carrying/carried-queue.ts'
 import { copyBindings, downstreamQueues } from './carrying/downstream-bindings.ts'
 import { clearShovels, setShovels, tryLogin } from './carrying/migration-shovels.ts'
 import { stateOfFile } from './definitions/definitions-file.ts'
@@ -28,7 +28,14 @@ import {
 } from './migration-plan.ts'
 import { createUser, type Login, ownLogin, permissionsOf, removeUser, withLogin } from './rabbitmq/own-user.ts'
 import { RabbitmqApi, type RabbitmqOverview } from './rabbitmq/rabbitmq-api.ts'
-import { fallbackQueues, isFallback, migrationDefinitions, migrationPolicies } from './state/migration-exchanges.ts'
+import {
+  fallbackQueues,
+  isFallback,
+  keyOf,
+  migrationDefinitions,
+  migrationPolicies,
+  type NamedQueue,
+} from './state/migration-exchanges.ts'
 import {
   type Direction,
   directionOf,
@@ -36,6 +43,8 @@ import {
   migrationOf,
   NO_MIGRATION,
   NO_QUORUM,
+  otherSide,
+  type Side,
   STEP_TO,
   storeMigration,
 } from './state/migration-record.ts'
@@ -100,6 +109,11 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     const advice = problem?.includes('cannot be read') ? 'every node needs that file' : '--amqp sets another address'
     if (problem !== undefined) obstacles.push(`AMQP: ${problem} (${advice})`)
   }
+  const drained =
+    known?.goal === goal
+      ? ok(known.drainedDownstream ?? [])
+      : await linksOnTarget(place, rabbitmq, plan.downstream_links, goal)
+  if (!drained.ok) return drained
   const record = {
     api,
     amqp,
@@ -111,6 +125,7 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     ...(amqp10 && { amqp10 }),
     ...(links.length > 0 && { links }),
     ...(known?.goal === goal && known.holdsDownstream === true && { holdsDownstream: true }),
+    ...(drained.value.length > 0 && { drainedDownstream: drained.value }),
   }
   const ofStreams = await planStreams(place, record, rabbitmq)
   const warnings = [...(wantsOwnUser ? [] : ofGivenUser.warnings), ...ofStreams.warnings].map(shownWarning)
@@ -122,6 +137,24 @@ export async function prepareMigration(place: Place, request: MigrationRequest):
     known,
     wantsOwnUser,
   })
+}
+
+/** The downstream links that need not move, as after a `back` that comes before their handover. */
+async function linksOnTarget(
+  place: Place,
+  rabbitmq: RabbitmqApi,
+  queues: readonly NamedQueue[],
+  goal: Side,
+): Promise<Result<readonly string[], string>> {
+  if (queues.length === 0) return ok([])
+  const counted = await countConsumers(place, rabbitmq)
+  if (!counted.ok) return counted
+  return ok(
+    queues.flatMap(({ vhost, name }) => {
+      const consumers = counted.value(vhost, name)
+      return consumers[goal] > 0 && consumers[otherSide(goal)] === 0 ? keyOf(vhost, name) : []
+    }),
+  )
 }
 
 /** Whether an AMQP address has credentials, or logs in with a client certificate. */

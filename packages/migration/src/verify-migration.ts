@@ -11,6 +11,7 @@
 
 import { ok, type QueueName, type Result, type VhostName } from '@warren/kernel'
 import { type Place, queueNumbers } from '@warren/operations'
+import { unverifiedLinks } from './links/link-status.ts'
 import {
   type MigratedQueue,
   type MigrationStatus,
@@ -127,6 +128,7 @@ export async function verifyMigration(place: Place): Promise<Result<MigrationPro
           ({ vhost, name, problem }) =>
             `messages of queue "${name}" in vhost "${vhost}": its shovel has failed: ${problem}`,
         ),
+      ...unverifiedLinks(record, rows),
       ...uncounted,
     ],
     uncounted_delayed: uncounted,

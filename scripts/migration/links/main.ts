@@ -112,7 +112,9 @@ async function move(clients: Clients, uris: readonly string[], more: readonly St
       throw error
     },
   )
-  return migrate('finish')
+  const finished = await migrate('finish')
+  assert.match(finished, /none is missing/)
+  return finished
 }
 
 async function crashNode(): Promise<void> {

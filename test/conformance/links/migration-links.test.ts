@@ -80,6 +80,10 @@ async function left(): Promise<string> {
   return (await ask(warren, 'GET', '/migration')).value.left.join('\n')
 }
 
+async function unverified(): Promise<readonly string[]> {
+  return (await ask(warren, 'GET', '/migration/verification')).value.unknown
+}
+
 async function finish(): Promise<readonly string[]> {
   await until('nothing is left', async () => (await left()) === '')
   const { status, text, value } = await ask(warren, 'DELETE', '/migration')
@@ -139,11 +143,13 @@ test('a downstream broker gets the publishes of both brokers, with bindings that
   await withChannel(old, (channel) => channel.deleteQueue(LINK_QUEUE))
   await federate(other, warren, 'key')
   expect(await nextIn(other)).toBe('during the switch')
+  await ask(warren, 'POST', '/migration/handover')
+  expect(await unverified()).toEqual([])
   await finish()
   expect(await namesOn(warren, '/queues')).toEqual([LINK_QUEUE, 'inbox'])
 })
 
-test('a downstream broker that moves before the publishers gets their messages', async () => {
+test('a downstream broker that moves before the publishers gets their messages, but is not verified (RELINK-5)', async () => {
   await federate(other, old)
   await start()
   await ask(other, 'DELETE', '/parameters/federation-upstream/%2F/peer')
@@ -154,7 +160,20 @@ test('a downstream broker that moves before the publishers gets their messages',
   })
   await federate(other, warren)
   expect(await nextIn(other)).toBe('on RabbitMQ')
-  await finish()
+  await ask(warren, 'POST', '/migration/handover')
+  await until('nothing is left', async () => (await left()) === '')
+
+  const { value } = await ask(warren, 'DELETE', '/migration')
+
+  expect(value.moved, 'finish does not claim that none is missing').toBe(null)
+  expect(value.warnings).toEqual([expect.stringContaining('its upstream was changed before')])
+})
+
+test('a downstream broker that never left RabbitMQ is verified after back', async () => {
+  await federate(other, old)
+  await start()
+  await start({ target: 'rabbitmq' })
+  expect(await unverified()).toEqual([])
 })
 
 test('an upstream is handed over only after the old link has delivered its backlog (RELINK-2, RELINK-3)', async () => {

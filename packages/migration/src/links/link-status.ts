@@ -4,7 +4,7 @@ import { ok, type Result } from '@warren/kernel'
 import type { Place } from '@warren/operations'
 import { SHOVEL } from '@warren/shovel'
 import type { ListedConnection, RabbitmqApi } from '../rabbitmq/rabbitmq-api.ts'
-import { isFederationQueue, type NamedQueue } from '../state/migration-exchanges.ts'
+import { isFederationQueue, keyOf, type NamedQueue } from '../state/migration-exchanges.ts'
 import {
   BROKER_OF,
   type BrokerName,
@@ -61,28 +61,52 @@ export async function linkProgress(
   return ok([...known, ...added.map((link) => ({ ...linkRow({ ...link, runsOn: source.side }), problem }))])
 }
 
+/** The state of each downstream broker's federation link. */
+export function downstreamLinks({ goal, drainedDownstream = [] }: MigrationRecord, queues: readonly QueueState[]) {
+  const [source, target] = [BROKER_OF[otherSide(goal)], BROKER_OF[goal]]
+  return queues
+    .filter(({ name, to }) => isFederationQueue(name) && to !== null)
+    .map((queue) => ({
+      key: keyOf(queue.vhost, queue.name),
+      title: `the downstream link of queue "${queue.name}" in vhost "${queue.vhost}"`,
+      isOnSource: queue[`consumers_on_${source}`] > 0,
+      isOnTarget: queue[`consumers_on_${target}`] > 0,
+      hasBacklog: queue[`messages_on_${source}`] > 0,
+      isDrained: drainedDownstream.includes(keyOf(queue.vhost, queue.name)),
+    }))
+}
+
+/** A downstream RabbitMQ deletes its queue when its upstream is changed, and no counter shows what the queue held. */
+export function unverifiedLinks(record: MigrationRecord, queues: readonly QueueState[]): readonly string[] {
+  const source = TITLE_OF[otherSide(record.goal)]
+  return downstreamLinks(record, queues)
+    .filter(({ isOnSource, isOnTarget, isDrained }) => isOnTarget && !isOnSource && !isDrained)
+    .map(
+      ({ title }) =>
+        `messages for ${title}: its upstream was changed before ctl migrate status allowed it, so the downstream broker may have deleted messages with its queue on ${source}`,
+    )
+}
+
 /** One sentence for each link of the source broker, or of a downstream broker, that has not reached the destination. */
 export function remainingLinks(
-  { goal, holdsDownstream }: MigrationRecord,
+  record: MigrationRecord,
   links: readonly LinkProgress[],
   queues: readonly QueueState[],
 ): readonly string[] {
-  const from = otherSide(goal)
-  const [source, target] = [TITLE_OF[from], TITLE_OF[goal]]
+  const from = otherSide(record.goal)
+  const [source, target] = [TITLE_OF[from], TITLE_OF[record.goal]]
   const own = links.flatMap((link) => {
     if (link.problem !== null) return `${linkTitle(link)} does not run on ${target}: ${link.problem}`
     return link.runs_on === BROKER_OF[from] ? `${linkTitle(link)} is not handed over yet: ${HANDOVER}` : []
   })
-  const downstream = queues.flatMap((queue) => {
-    if (!isFederationQueue(queue.name) || queue.to === null) return []
-    const subject = `the downstream link of queue "${queue.name}" in vhost "${queue.vhost}"`
-    if (queue[`consumers_on_${BROKER_OF[from]}`] === 0) {
+  const downstream = downstreamLinks(record, queues).flatMap(({ title, ...link }) => {
+    if (!link.isOnSource) {
       const advice = `point its broker at ${target}, or exclude the queue if the link no longer exists`
-      return queue[`consumers_on_${BROKER_OF[goal]}`] > 0 ? [] : `${subject} is not connected: ${advice}`
+      return link.isOnTarget ? [] : `${title} is not connected: ${advice}`
     }
-    if (holdsDownstream !== true) return `${subject} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
-    if (queue[`messages_on_${BROKER_OF[from]}`] > 0) return `${subject} is receiving its last messages from ${source}`
-    return `${subject} can move now: change the address of its upstream to ${target}`
+    if (!link.isDrained) return `${title} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
+    if (link.hasBacklog) return `${title} is receiving its last messages from ${source}`
+    return `${title} can move now: change the address of its upstream to ${target}`
   })
   return [...own, ...downstream]
 }

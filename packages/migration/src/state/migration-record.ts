@@ -68,6 +68,8 @@ export type MigrationRecord = {
   readonly links?: readonly MigratedLink[]
   /** The queues of downstream brokers' federation links keep their messages on the destination broker. */
   readonly holdsDownstream?: boolean
+  /** By `keyOf` vhost and name, those of these queues whose links leave no message behind on the source broker. */
+  readonly drainedDownstream?: readonly string[]
   /** The credentials in `api` and `amqp` are those of a user that the migration has created. */
   readonly hasOwnUser?: boolean
 }

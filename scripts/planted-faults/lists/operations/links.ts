@@ -93,6 +93,9 @@ export const LINK_FAULTS: readonly PlantedFault[] = [
   ...faultsIn('links', 'packages/migration/src/carrying/downstream-bindings.ts', MIGRATED_LINKS, {
     'starves-a-downstream-broker': ['...ofLink.map(', '...ofLink.slice(0, 0).map(', 'RELINK-4'],
   }),
+  ...faultsIn('links', 'packages/migration/src/hand-over-links.ts', MIGRATED_LINKS, {
+    'vouches-for-an-early-downstream-link': ['!hasBacklog : isDrained', '!hasBacklog : true', 'RELINK-5'],
+  }),
   ...faultsIn('links', 'packages/migration/src/verify-migration.ts', AMQP10, {
     'ignores-vanished-messages': ['sum.vanished - polled(sum)', '0 * sum.vanished', 'VERIFY-3'],
   }),

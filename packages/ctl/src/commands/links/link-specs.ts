@@ -139,7 +139,7 @@ function linksText(facts: Facts, goal: Json | undefined): string {
     .filter(isFacts)
     .map(
       (queue) =>
-        `${subjectOf({ ...queue, kind: 'downstream link' })} gets the publishes of both brokers; change its upstream only after ctl migrate handover`,
+        `${subjectOf({ ...queue, kind: 'downstream link' })} gets the publishes of both brokers; change its upstream only when ctl migrate status says so`,
     )
   return listed('Links:', [...own, ...downstream])
 }
