@@ -3,11 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fail, ok, type Result } from '@warren/kernel'
 import { type Place, retireCommands } from '@warren/operations'
+import { shellWord } from './access-obstacles.ts'
 import { clearLosses } from './carrying/missing-messages.ts'
 import { cleanUp, keepLinks, manualSteps, removeSourceLinks } from './clean-up.ts'
 import { amqpEndpoints, queueCount } from './migrate.ts'
 import { migrationStatus } from './migration-status.ts'
-import { removeUser } from './rabbitmq/own-user.ts'
+import { migrationUsers, removeUser } from './rabbitmq/own-user.ts'
 import { RabbitmqApi, STATISTICS_MS } from './rabbitmq/rabbitmq-api.ts'
 import {
   type Direction,
@@ -75,9 +76,11 @@ export async function finishMigration(
   if (!linkSteps.ok) return linkSteps
   const warnings = await cleanUp(place, record)
   if (!warnings.ok) return warnings
+  const users = rabbitmq && (await leaveRabbitmq(place, rabbitmq, record))
+  // A repeated finish needs the user, and is possible until the record is deleted.
   if (!(await storeMigration(app, undefined)).ok) return fail(`${NO_QUORUM}; run finish again`)
+  const userSteps = rabbitmq === undefined ? [] : await removeOwnUser(rabbitmq, record, users)
   await clearLosses(app)
-  const userSteps = rabbitmq === undefined ? [] : await leaveRabbitmq(place, rabbitmq, record)
   const unverified = unknown.map((text) => `could not verify ${text}`)
   return ok({
     ...directionOf(record.goal),
@@ -89,15 +92,37 @@ export async function finishMigration(
   })
 }
 
-/** Marks a replaced RabbitMQ as retired, and deletes the migration's user. Returns the step that remains, if any. */
-async function leaveRabbitmq({ app }: Place, rabbitmq: RabbitmqApi, record: MigrationRecord): Promise<string[]> {
+/** Marks a replaced RabbitMQ as retired. Resolves to its users with a migration's name, or undefined if it is down. */
+async function leaveRabbitmq(
+  { app }: Place,
+  rabbitmq: RabbitmqApi,
+  record: MigrationRecord,
+): Promise<readonly string[] | undefined> {
   const overview = await rabbitmq.overview()
   const endpoints =
     record.goal === 'here' ? amqpEndpoints(record, rabbitmq, overview.ok ? overview.value : undefined) : []
   for (const command of retireCommands(endpoints)) await app.propose(command)
+  return overview.ok ? migrationUsers(rabbitmq) : undefined
+}
+
+/**
+ * Deletes the migration's user, and returns the steps that remain. An interrupted `start` or `finish` may have left a
+ * user behind, but that user could also belong to another cluster's migration.
+ */
+async function removeOwnUser(
+  rabbitmq: RabbitmqApi,
+  { hasOwnUser }: MigrationRecord,
+  users: readonly string[] | undefined,
+): Promise<readonly string[]> {
   const { user } = rabbitmq.address
-  if (record.hasOwnUser !== true || (overview.ok && (await removeUser(rabbitmq, user)).ok)) return []
-  return [`Delete the migration's user from RabbitMQ: rabbitmqctl delete_user ${user}`]
+  const others = (users ?? [])
+    .filter((name) => name !== user)
+    .map(
+      (name) =>
+        `Delete the user of an interrupted migration from RabbitMQ, unless another cluster is migrating: rabbitmqctl delete_user ${shellWord(name)}`,
+    )
+  if (hasOwnUser !== true || (users !== undefined && (await removeUser(rabbitmq, user)).ok)) return others
+  return [`Delete the migration's user from RabbitMQ: rabbitmqctl delete_user ${user}`, ...others]
 }
 
 function carriedIn(proof: Awaited<ReturnType<typeof verifyMigration>> | undefined): number | null {

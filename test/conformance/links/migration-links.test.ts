@@ -265,6 +265,14 @@ test('an administrator without permissions can migrate every vhost, and its pass
   expect(await namesOn(old, '/users')).toEqual(['guest', expect.stringMatching(/^warren-migration-/)])
 })
 
+test('finish names the user that an interrupted start has left on RabbitMQ', async () => {
+  await ask(old, 'PUT', '/users/warren-migration-0', { password: 'secret', tags: 'administrator' })
+  await start()
+  const steps = (await finish()).filter((step) => step.includes('rabbitmqctl'))
+  expect(steps).toEqual([expect.stringMatching(/delete_user warren-migration-0$/)])
+  expect(await namesOn(old, '/users')).toEqual(['guest', 'warren-migration-0'])
+})
+
 test('a rehearsal changes nothing on RabbitMQ, and starts only the links within the cluster', async () => {
   await setShovel('audit', { 'src-uri': old.url, 'src-exchange': 'events', 'src-exchange-key': '#' })
   await setShovel('pull', { 'src-uri': other.url, 'src-queue': 'inbox' })

@@ -49,6 +49,13 @@ export function removeUser(rabbitmq: RabbitmqApi, user: string): Promise<Result<
   return rabbitmq.request('DELETE', ['users', user])
 }
 
+/** The users that migrations have created. Empty if RabbitMQ does not list its users. */
+export async function migrationUsers(rabbitmq: RabbitmqApi): Promise<readonly string[]> {
+  const users = await rabbitmq.objectsAt('users')
+  const names = users.ok ? (users.value ?? []).map(({ name }) => String(name)) : []
+  return names.filter((name) => name.startsWith(OWN_USER_PREFIX))
+}
+
 /** Definitions with all permissions in each of the vhosts. */
 export function permissionsOf({ user }: Login, vhosts: readonly string[]): JsonObject {
   return {
