@@ -72,7 +72,8 @@ async function goToProduction({ site, reader }: Stage): Promise<void> {
     await reader.type(4, { replace: { $ADMIN: `admin:${PASSWORD}`, $PASSWORD: PASSWORD } })
 
     await expectSameService(old, three, await one.run('cat ca.pem'))
-    assert.equal(await one.run('find . -name "*.tar" -o -name "*.json"'), '', 'no password hash is left behind')
+    const copies = await one.run('find . -type f -name "*.tar" -o -type f -name "*.json"')
+    assert.equal(copies, '', 'no password hash is left behind')
     assert.equal(await two.run('find * -type f'), '', 'no secret is left behind')
     await assert.rejects(one.run('curl -sf --cacert ca.pem https://node-2:15691/metrics'), 'the metrics need a login')
     assert.match(await one.run('ctl list_backup /var/backups/warren.backup'), /orders/)
