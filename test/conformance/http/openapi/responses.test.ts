@@ -268,8 +268,9 @@ test('a migration responds as documented', async () => {
   cleanups.push(() => source.stop())
   await apiClient(source)('PUT', '/queues/%2F/migrated', { durable: true })
   const body = { address: source.httpUrl.replace('//', '//guest:guest@') }
-  for (const route of ['POST /migration/plan', 'PUT /migration']) await check(route, {}, body)
-  for (const route of ['GET /migration', 'GET /migration/verification']) await check(route)
+  for (const route of ['POST /migration/plan', 'POST /migration/rehearsal', 'PUT /migration'])
+    await check(route, {}, body)
+  for (const route of ['GET /migration', 'POST /migration/handover', 'GET /migration/verification']) await check(route)
   await check('DELETE /migration', { query: 'force=true' })
 })
 
