@@ -35,6 +35,7 @@ const SERVICE_FILES = [
 ]
 const RELEASE_FILES = [...PACKAGE_FILES, 'scripts/release/files/', 'deploy/container/assemble.sh']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
+const MIGRATION_FILES = ['packages/migration/', 'scripts/migration/']
 const GROUP_FILES = ['packages/server/src/group/', 'packages/server/src/node/group/']
 /** The conformance tests of all five protocols that run on real processes. */
 const PROTOCOL_TESTS = [
@@ -67,7 +68,9 @@ const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
 
 /** These soak runs check every message under load. A failure may be a rare loss, which a second attempt would hide. */
 const LOAD_RUNS = new Set(
-  'aged changes churn drill drop kill memory mirrored moves power shapes standby tenants zones'.split(' '),
+  'aged changes churn drill drop kill memory migration-links mirrored moves power shapes standby tenants zones'.split(
+    ' ',
+  ),
 )
 
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
@@ -266,6 +269,14 @@ function soakSteps(): JobStep[] {
     soak('tenants 90', { seconds: 120 }),
     soak('moves 12', { seconds: 90 }),
     soak('mirrored 5', { seconds: 90 }),
+    // Each installs its RabbitMQ, and runs five brokers.
+    soak('migration-links --release 4 --seed 1', { ...WITH_CONDA, seconds: 400, cores: 2, when: MIGRATION_FILES }),
+    soak('migration-links --release 3 --seed 1', {
+      name: 'migration-links-3',
+      seconds: 400,
+      cores: 2,
+      needs: ['debian'],
+    }),
   ]
 }
 
