@@ -35,6 +35,11 @@ const SERVICE_FILES = [
 ]
 const RELEASE_FILES = [...PACKAGE_FILES, 'scripts/release/files/', 'deploy/container/assemble.sh']
 const ALERT_FILES = ['deploy/prometheus-alerts.yml', 'packages/docs/alerts.md', 'packages/testkit/src/drill/']
+const MIGRATION_PAGES = [
+  'packages/docs/from-rabbitmq.md',
+  'packages/docs/migration.md',
+  'test/service/pages/from-rabbitmq.ts',
+]
 const MIGRATION_FILES = ['packages/migration/', 'scripts/migration/']
 const GROUP_FILES = ['packages/server/src/group/', 'packages/server/src/node/group/']
 /** The conformance tests of all five protocols that run on real processes. */
@@ -67,11 +72,10 @@ const SOCKET_TESTS = [
 const WITH_THREADS = { WARREN_TEST_IO_THREADS: '2' }
 
 /** These soak runs check every message under load. A failure may be a rare loss, which a second attempt would hide. */
-const LOAD_RUNS = new Set(
-  'aged changes churn drill drop kill memory migration-links mirrored moves power shapes standby tenants zones'.split(
-    ' ',
-  ),
-)
+const LOAD_RUNS = new Set([
+  ...'aged changes churn containers drill drop kill memory migration-links'.split(' '),
+  ...'mirrored moves power shapes standby tenants zones'.split(' '),
+])
 
 const WITH_NODES: Partial<Step> = { needs: ['debian'], usesTmpfs: true }
 const WITH_CONDA: Partial<Step> = { needs: ['debian', 'micromamba'] }
@@ -187,6 +191,12 @@ function processSteps(): JobStep[] {
     ...shards,
     onGroup,
     ...onThreads,
+    slowTests('finish-upgrade', 'test/cluster/finish-upgrade.test.ts', {
+      ...WITH_NODES,
+      seconds: 60,
+      cores: 1,
+      when: ['deploy/helm/warren/scripts/finish-upgrade.sh'],
+    }),
     // The test sets the number of I/O threads itself.
     slowTests('exhaustion', 'test/cluster/exhaustion.test.ts', { ...WITH_NODES, seconds: 120, when: EXHAUSTION_FILES }),
     slowTests('manual', '--project manual', {
@@ -235,7 +245,7 @@ function deploymentSteps(): JobStep[] {
   return [
     soak('docker', { ...WITH_CONDA, usesTmpfs: true, seconds: 660, when: [...IMAGE_FILES, ...FORMATION_FILES] }),
     onMachines('packages', { name: 'service', seconds: 650, when: SERVICE_FILES }),
-    onMachines('moves', { seconds: 240, when: UPGRADE_FILES }),
+    onMachines('moves', { seconds: 240, when: [...UPGRADE_FILES, ...MIGRATION_PAGES] }),
     onMachines('operation', { seconds: 360 }),
     onMachines('failures', { seconds: 300, when: ['packages/docs/recovery.md'] }),
     soak('containers', { ...WITH_CONDA, seconds: 330, when: CHART_FILES }),

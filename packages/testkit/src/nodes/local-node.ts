@@ -308,7 +308,8 @@ export class LocalNode {
       address: { host: this.#address, port: this.options.clusterPort },
       cookie: readFileSync(this.options.cookieFile),
       tls: this.#tls(),
-      encryption: this.options.programs === undefined ? 'required' : 'off', // Warren 0.7 cannot encrypt.
+      // Releases before 0.8.0 cannot encrypt. A later one refuses, and the dial is then repeated with TLS.
+      encryption: this.options.programs === undefined ? 'required' : 'off',
       clientName: `script-${process.pid}@localhost`,
       request,
       timeoutMs,
