@@ -197,7 +197,7 @@ function rabbitmqLinks(rabbitmq: RabbitmqApi): LinkBroker {
         return fail(`RabbitMQ cannot list its links: run rabbitmq-plugins enable rabbitmq_${plugin}_management`)
       return ok(listed.value.map((row) => runOnRabbitmq(component, row)))
     },
-    isBlocking: () => rabbitmq.mayHaveAlarm(),
+    isBlocking: () => rabbitmq.mayWithholdConfirms(),
     connections: () => rabbitmq.connections(),
   }
 }

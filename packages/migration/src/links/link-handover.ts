@@ -119,7 +119,8 @@ async function drain(handover: Handover, link: MigratedLink): Promise<void> {
       for (const name of queues.names) await awaitEmpty(handover, link, () => readyIn(connection, name), name)
       if (round === 0) await sleep(SETTLE_MS)
     }
-    if (await source.isBlocking()) throw new Error(`${source.title} has an alarm, or does not accept its messages`)
+    if (await source.isBlocking())
+      throw new Error(`${source.title} has an alarm or a stopped node, or does not accept its messages`)
   })
 }
 

@@ -126,3 +126,18 @@ test.each([301, 302, 303])('an import fails if a redirect with status %d would t
 test('an import follows a redirect that keeps the method', async () => {
   expect(await defineThrough(308)).toEqual({ result: { ok: true, value: undefined }, methods: ['POST'] })
 })
+
+test.each([
+  ['all nodes run', 200, [true, true, true], false],
+  ['a node has an alarm', 503, [true, true, true], true],
+  ['a node is down', 200, [true, false, true], true],
+])('whether RabbitMQ may withhold confirms when %s', async (_, alarmStatus, running, expected) => {
+  const server = createHttpServer(({ url }, response) => {
+    if (url?.startsWith('/api/nodes')) response.end(JSON.stringify(running.map((each) => ({ running: each }))))
+    else response.writeHead(alarmStatus).end('{}')
+  })
+  onTestFinished(() => void server.close())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const broker = RabbitmqApi.at(`http://admin:secret@127.0.0.1:${(server.address() as AddressInfo).port}`)
+  expect(await broker.value.mayWithholdConfirms()).toBe(expected)
+})

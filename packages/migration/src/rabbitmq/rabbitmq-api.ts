@@ -191,9 +191,15 @@ export class RabbitmqApi {
     return answer.ok ? ok(answer.value === undefined ? undefined : objects(answer.value)) : answer
   }
 
-  /** A node that cannot be asked may have an alarm too. */
-  async mayHaveAlarm(): Promise<boolean> {
-    return !(await this.#ask('/health/checks/alarms')).ok
+  /**
+   * True during an alarm, while a node is down, and if RabbitMQ cannot be asked. A quorum queue that has lost its majority
+   * neither confirms nor nacks, and raises no alarm.
+   */
+  async mayWithholdConfirms(): Promise<boolean> {
+    if (!(await this.#ask('/health/checks/alarms')).ok) return true
+    const isDown = (node: JsonObject): boolean => node['running'] !== true
+    const hasStoppedNode = await this.#list('/nodes?columns=name,running', (nodes) => nodes.some(isDown))
+    return !hasStoppedNode.ok || hasStoppedNode.value
   }
 
   /** The counts are up to five seconds old. */
