@@ -16,9 +16,9 @@ const PROCESS_TEST = /^(?:test\/(?:cluster|conformance)\/.+|packages\/rpc\/src\/
 
 /**
  * A usual change plans about 30 minutes, but one that touches many parts would plan two hours. With this limit, a machine
- * that takes 50 % longer than planned still ends within the 90 minutes that a run may take.
+ * that takes twice as long as planned still ends within the 90 minutes that a run may take.
  */
-export const PLANNED_SECONDS_MAX = 50 * 60
+export const PLANNED_SECONDS_MAX = 40 * 60
 
 /** The steps depend only on the changed files, and not on the speed of the machine. */
 export function planMergeChecks(steps: readonly Step[], changedFiles: readonly ChangedFile[]): Plan {
