@@ -12,13 +12,16 @@ import { downstreamLinks } from './links/link-status.ts'
 import { startMigration } from './migrate.ts'
 import { clientsOfSource, migrationAt, migrationStatus, someOf } from './migration-status.ts'
 import { STATISTICS_MS } from './rabbitmq/rabbitmq-api.ts'
+import { isFederationQueue } from './state/migration-exchanges.ts'
 import {
+  BROKER_OF,
   type Direction,
   directionOf,
   type MigrationRecord,
   migrationOf,
   NO_MIGRATION,
   NO_QUORUM,
+  otherSide,
   storeMigration,
 } from './state/migration-record.ts'
 import type { MigrationRequest } from './state/migration-request.ts'
@@ -70,7 +73,10 @@ export async function handOverLinks(
 
   const others = Object.keys(clients.value).filter((client) => !client.startsWith('Federation link '))
   const hasDownstream = downstreamQueues(app.metadata).length > 0
-  const holdsDownstream = hasDownstream && others.length === 0 && failures.length === 0
+  const mayHold = hasDownstream && others.length === 0 && failures.length === 0
+  const sources = mayHold ? await pendingSources(place, record) : ok([])
+  if (!sources.ok) failures.push(sources.error)
+  const holdsDownstream = mayHold && sources.ok && sources.value.length === 0
   const current = migrationOf(app.metadata)
   if (current?.goal !== goal) return fail('the migration has ended or changed its direction during the handover')
   const keys = new Set(moved.map(linkKey))
@@ -88,10 +94,30 @@ export async function handOverLinks(
   const { source, target } = brokers
   const notYet = 'Do not change the upstreams of downstream brokers yet. Run handover again when'
   let downstream = `Messages for downstream brokers now wait on ${target.title}. Point each one's upstream at ${target.title} when ctl migrate status says so.`
-  if (!holdsDownstream) downstream = `${notYet} these clients have left ${source.title}: ${someOf(others)}`
+  if (others.length > 0) downstream = `${notYet} these clients have left ${source.title}: ${someOf(others)}`
+  else if (sources.ok && sources.value.length > 0)
+    downstream = `${notYet} these have no messages left on ${source.title}: ${someOf(sources.value)}`
   else if (draining.value.length > 0)
     downstream = `${notYet} these have received their last messages from ${source.title}: ${someOf(draining.value)}`
   return ok({ ...directionOf(goal), handed_over: moved.map(linkTitle), downstream: hasDownstream ? downstream : null })
+}
+
+/**
+ * The queues and exchanges from which the source broker will still publish by itself, perhaps to a downstream link's
+ * queue: by dead-lettering, after a delay, or through a shovel that works off its backlog.
+ */
+async function pendingSources(place: Place, { goal }: MigrationRecord): Promise<Result<readonly string[], string>> {
+  const status = await migrationStatus(place)
+  if (!status.ok) return status
+  const source = BROKER_OF[otherSide(goal)]
+  const queues = status.value.queues.filter(
+    (queue) =>
+      !isFederationQueue(queue.name) &&
+      queue[`messages_on_${source}`] > 0 &&
+      (queue.wait_queue || queue[`consumers_on_${source}`] > 0),
+  )
+  const exchanges = source === 'rabbitmq' ? status.value.delayed_exchanges : []
+  return ok([...queues, ...exchanges].map(({ vhost, name }) => `"${name}" in vhost "${vhost}"`))
 }
 
 /**

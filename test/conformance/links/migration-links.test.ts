@@ -149,6 +149,26 @@ test('a downstream broker gets the publishes of both brokers, with bindings that
   expect(await namesOn(warren, '/queues')).toEqual([LINK_QUEUE, 'inbox'])
 })
 
+test('a downstream broker may not move while RabbitMQ will still dead-letter to its exchange', async () => {
+  await federate(other, old, 'key')
+  await withChannel(old, async (channel) => {
+    await channel.assertQueue('retry', {
+      messageTtl: 3_600_000,
+      deadLetterExchange: 'events',
+      deadLetterRoutingKey: 'key',
+    })
+    channel.sendToQueue('retry', Buffer.from('later'))
+    await channel.waitForConfirms()
+  })
+  await start()
+  const handOver = async () => (await ask(warren, 'POST', '/migration/handover')).value.downstream
+  await until('the handover names the queue', async () => (await handOver()).includes('"retry"'))
+  expect(await left()).toContain('do not change its upstream yet')
+
+  await withChannel(old, (channel) => channel.purgeQueue('retry'))
+  await until('the messages wait on Warren', async () => (await handOver()).includes('now wait'))
+})
+
 test('a downstream broker that moves before the publishers gets their messages, but is not verified (RELINK-5)', async () => {
   await federate(other, old)
   await start()

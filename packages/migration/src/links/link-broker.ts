@@ -148,7 +148,10 @@ function warrenLinks(place: Place): LinkBroker {
         }),
       )
     },
-    isBlocking: async () => (await listFederationLinks(place)).some((link) => linkBlockage(link) !== undefined),
+    // Publishes for the queues of a stopped node can wait without a nack.
+    isBlocking: async () =>
+      app.metadata.members().some(({ running }) => !running) ||
+      (await listFederationLinks(place)).some((link) => linkBlockage(link) !== undefined),
     async connections() {
       const columns = ['user', 'peer_host', 'vhost', 'client_properties']
       const { rows } = await gatherRows(place, { what: 'connections', columns })

@@ -76,6 +76,9 @@ export async function handOverLink(handover: Handover, link: MigratedLink): Prom
   const { place, source, target } = handover
   const onSource = await source.valueOf(link)
   if (!onSource.ok) return onSource
+  // A copy would duplicate every message for as long as the source's link cannot be drained.
+  if (link.component !== SHOVEL && (await source.isBlocking()))
+    return fail(`${linkTitle(link)} was not handed over: ${blockageOf(source)}`)
   const started = await startLinks(place, target, [link]) // The copy runs before the original stops (RELINK-2).
   if (!started.ok) {
     // A copy that started later would duplicate every message until the next handover.
@@ -119,9 +122,12 @@ async function drain(handover: Handover, link: MigratedLink): Promise<void> {
       for (const name of queues.names) await awaitEmpty(handover, link, () => readyIn(connection, name), name)
       if (round === 0) await sleep(SETTLE_MS)
     }
-    if (await source.isBlocking())
-      throw new Error(`${source.title} has an alarm or a stopped node, or does not accept its messages`)
+    if (await source.isBlocking()) throw new Error(blockageOf(source))
   })
+}
+
+function blockageOf({ title }: LinkBroker): string {
+  return `${title} has an alarm or a stopped node, or does not accept the link's messages. End the alarm, and start or forget the node`
 }
 
 async function awaitEmpty(

@@ -101,7 +101,9 @@ export function remainingLinks(
   })
   const downstream = downstreamLinks(record, queues).flatMap(({ title, ...link }) => {
     if (!link.isOnSource) {
-      const advice = `point its broker at ${target}, or exclude the queue if the link no longer exists`
+      // A link that reconnects to the source broker gets its backlog there, which a change of its upstream would delete.
+      const step = link.isDrained ? `point its broker at ${target}` : `let it reconnect to ${source}, and ${HANDOVER}`
+      const advice = `${step}, or exclude the queue if the link no longer exists`
       return link.isOnTarget ? [] : `${title} is not connected: ${advice}`
     }
     if (!link.isDrained) return `${title} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
