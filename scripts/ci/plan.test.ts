@@ -32,9 +32,14 @@ test('a change of one part defers no step', () => {
 })
 
 test('a change of every part defers the longest steps, but no changed test and no step of every commit', () => {
-  const plan = planMergeChecks(steps, changed(...prefixes, 'test/cluster/alarms.test.ts'))
+  const plan = planMergeChecks(
+    steps,
+    changed(...prefixes, 'test/cluster/alarms.test.ts', 'test/cluster/exhaustion.test.ts'),
+  )
   expect(plannedSeconds(plan.steps)).toBeLessThanOrEqual(PLANNED_SECONDS_MAX)
-  expect(namesOf(plan)).toEqual(expect.arrayContaining([...namesOf(planMergeChecks(steps, [])), 'changed-tests']))
+  expect(namesOf(plan)).toEqual(
+    expect.arrayContaining([...namesOf(planMergeChecks(steps, [])), 'changed-tests', 'exhaustion']),
+  )
   expect(plan.deferred.map(({ name }) => name)).toContain('docker')
 })
 

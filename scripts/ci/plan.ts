@@ -35,7 +35,9 @@ export function planMergeChecks(steps: readonly Step[], changedFiles: readonly C
   if (changedTests.length > 0) required.push(changedTestsStep(changedTests))
 
   // The longest steps are deferred first, so that as many as possible run.
-  const optional = required.filter(({ when }) => Array.isArray(when))
+  const namesChangedFile = ({ command, env }: Step): boolean =>
+    env === undefined && changedFiles.some(({ path }) => command.includes(path))
+  const optional = required.filter((step) => Array.isArray(step.when) && !namesChangedFile(step))
   const deferred: Step[] = []
   let seconds = plannedSeconds(required)
   for (const step of optional.toSorted((one, other) => plannedSeconds([other]) - plannedSeconds([one]))) {
