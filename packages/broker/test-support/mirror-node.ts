@@ -12,7 +12,14 @@ export function mirrorNode(options: Omit<RegistryOptions, 'table' | 'leadership'
   const registry = new MirrorRegistry({ ...options, table, leadership, roles: () => roles })
   const { nodeId, metadata, messageLog, turn, clock, timers, log, openLane } = options
   const roles: QueueRoles = new QueueRoles({
-    ...{ nodeId, metadata, messageLog, turn, clock, timers, log, table },
+    nodeId,
+    metadata,
+    messageLog,
+    turn,
+    clock,
+    timers,
+    log,
+    table,
     mirrors: registry,
     leadership: fake(leadership),
     links: fake({ openLane }),

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { fail, ok, type Result } from '@warren/kernel'
+import { isDelayQueue } from '@warren/model'
 import type { Place } from '@warren/operations'
 import { downstreamQueues } from './carrying/downstream-bindings.ts'
 import { setShovels } from './carrying/migration-shovels.ts'
@@ -10,7 +11,7 @@ import { linkBrokers, linkKey, linkTitle } from './links/link-broker.ts'
 import { handOverLink } from './links/link-handover.ts'
 import { downstreamLinks } from './links/link-status.ts'
 import { startMigration } from './migrate.ts'
-import { clientsOfSource, migrationAt, migrationStatus, someOf } from './migration-status.ts'
+import { clientsOfSource, type MigratedQueue, migrationAt, migrationStatus, someOf } from './migration-status.ts'
 import { STATISTICS_MS } from './rabbitmq/rabbitmq-api.ts'
 import { isFederationQueue } from './state/migration-exchanges.ts'
 import {
@@ -109,12 +110,17 @@ export async function handOverLinks(
 async function pendingSources(place: Place, { goal }: MigrationRecord): Promise<Result<readonly string[], string>> {
   const status = await migrationStatus(place)
   if (!status.ok) return status
+  // A queue without a count may have messages.
+  if (status.value.warnings.length > 0) return fail(status.value.warnings.join('\n'))
   const source = BROKER_OF[otherSide(goal)]
+  // The migration keeps refilling a queue whose only consumers are on the source, such as a federated queue.
+  const isWorkedOff = (queue: MigratedQueue): boolean =>
+    queue[`consumers_on_${source}`] > 0 && queue.moves_to !== source
   const queues = status.value.queues.filter(
     (queue) =>
       !isFederationQueue(queue.name) &&
       queue[`messages_on_${source}`] > 0 &&
-      (queue.wait_queue || queue[`consumers_on_${source}`] > 0),
+      (queue.wait_queue || isDelayQueue(queue.name) || isWorkedOff(queue)),
   )
   const exchanges = source === 'rabbitmq' ? status.value.delayed_exchanges : []
   return ok([...queues, ...exchanges].map(({ vhost, name }) => `"${name}" in vhost "${vhost}"`))

@@ -94,7 +94,7 @@ export async function handOverLink(handover: Handover, link: MigratedLink): Prom
   return removeLink(handover, link)
 }
 
-/** Removes the link from the source broker, and the queues of its federation links, which would grow for ever. */
+/** Removes the link from the source broker, and the queues of its federation links, which would grow without limit. */
 export async function removeLink(handover: Handover, link: MigratedLink): Promise<Result<void, string>> {
   const { place, source } = handover
   const queues = queuesOf(handover, link)

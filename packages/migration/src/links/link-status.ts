@@ -106,7 +106,8 @@ export function remainingLinks(
       const advice = `${step}, or exclude the queue if the link no longer exists`
       return link.isOnTarget ? [] : `${title} is not connected: ${advice}`
     }
-    if (!link.isDrained) return `${title} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
+    if (!link.isDrained || record.holdsDownstream !== true)
+      return `${title} reads from ${source}; do not change its upstream yet: ${HANDOVER}`
     if (link.hasBacklog) return `${title} is receiving its last messages from ${source}`
     return `${title} can move now: change the address of its upstream to ${target}`
   })
