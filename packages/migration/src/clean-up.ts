@@ -1,4 +1,4 @@
-/** Removes what a migration has created on both brokers, and lists what remains for the operator. */
+/** Removes a migration's objects from both brokers, and lists the operator's remaining steps. */
 import {
   type ExchangeName,
   fail,

@@ -103,7 +103,7 @@ function planText(plan: Facts, value: Facts): string {
   ].join('')
 }
 
-/** What a migration will move, and what clients will notice. */
+/** The objects that a migration will move, and the effects on clients. */
 export function planSummary(plan: Facts, { defined, goal = 'here' }: Facts): string {
   const isFile = defined !== undefined
   const columns = isFile ? ['object', 'count', 'on Warren'] : ['object', 'count', 'messages', 'on Warren']
